@@ -7,6 +7,7 @@ pub(crate) mod compare;
 mod console;
 pub(crate) mod damage;
 mod dialogs;
+mod faults;
 pub mod ideas;
 mod sale;
 mod scene;
@@ -21,8 +22,11 @@ pub mod text;
 
 use leptos::prelude::*;
 
+pub(crate) use self::console::preview::show as preview;
+pub use self::faults::address_faults;
 pub use self::sale::class_sale;
 pub(crate) use self::scene::list::all_scenes;
+pub use self::setup::PORTS;
 use self::setup::PageRequest;
 use self::state::Shop;
 use crate::frame::set_title;

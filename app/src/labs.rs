@@ -1,4 +1,4 @@
-//! Renders the list of labs on the server, and a lab's card, which the home page has too.
+//! Renders the list of labs on the server.
 
 pub(crate) mod compare;
 mod controls;
@@ -9,7 +9,7 @@ pub(crate) mod play;
 pub mod predict;
 pub mod recording;
 pub(crate) mod run;
-pub(crate) mod runs;
+pub mod runs;
 pub mod state;
 pub mod summary;
 pub(crate) mod workbench;
@@ -26,6 +26,8 @@ use crate::routes::page_data::{EmbeddedRun, PageData};
 
 /// The title of the list.
 pub(crate) const TITLE: &str = "Labs";
+pub(crate) const ABOUT: &str =
+    "Each lab replays one failure on a real database, and then the same race with a fix.";
 /// Shown until there is a run to draw.
 const NO_PICTURE: &str = "Press \u{201c}Break it\u{201d} to draw a run here.";
 
@@ -46,7 +48,7 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
         <div class="home">
             <div class="home-head">
                 <h1>{TITLE}</h1>
-                <p>"Each lab replays one failure on a real database, and then the same race with a fix."</p>
+                <p>{ABOUT}" "<a href=runs::PAGE data-testid="to-runs">"Your earlier runs"</a></p>
             </div>
             {labs.each()}
         </div>
@@ -55,21 +57,12 @@ pub fn show(PageData { catalog, shown, .. }: PageData) -> AnyView {
 }
 
 /// A lab's scenarios. The first has the card's picture and its button.
-pub(crate) fn scenarios_of<'a>(
-    lab: &'a LabCard,
-    catalog: &'a Catalog,
-) -> impl Iterator<Item = &'a ScenarioCard> {
+fn scenarios_of<'a>(lab: &'a LabCard, catalog: &'a Catalog) -> impl Iterator<Item = &'a ScenarioCard> {
     catalog.scenarios.iter().filter(move |scenario| scenario.lab == lab.name)
 }
 
 /// Renders a lab's sentence and links, beside a run of its typical failure.
-pub(crate) fn card(
-    lab: &LabCard,
-    heading: AnyView,
-    links: AnyView,
-    runs: &[EmbeddedRun],
-    catalog: &Catalog,
-) -> AnyView {
+fn card(lab: &LabCard, heading: AnyView, links: AnyView, runs: &[EmbeddedRun], catalog: &Catalog) -> AnyView {
     let sentence = failure_of(&lab.name).unwrap_or(lab.idea.as_str()).to_owned();
     let picture = fixed("lab-picture", || {
         let first = scenarios_of(lab, catalog).next();

@@ -42,14 +42,13 @@ use crate::routes::{address, not_found};
 #[cfg(feature = "ssr")]
 pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> impl IntoView {
     provide_meta_context();
-    provide_context(frame::Location::At(visit.route));
+    provide_context(frame::Location::of(&visit));
     let embedded = [
         embedded::script::<dashboard::ideas::IdeaMenu>(),
         embedded::script::<learn::outline::Outline>(),
         embedded::script::<learn::path::LearningPath>(),
         embedded::script::<learn::lesson::plan::LessonPage>(),
         embedded::script::<learn::lesson::plan::Recording>(),
-        embedded::script::<model::shop::TourRecording>(),
     ];
     let has_teachers_shop = use_context::<dashboard::TeachersShop>().is_some();
     let visit_json = visit.to_json();
@@ -97,7 +96,7 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
 fn page(Visit { route, name, query, data }: Visit) -> AnyView {
     address::provide(query);
     match route {
-        Route::Home => home::show(data),
+        Route::Home => home::show(),
         Route::Workbench => workbench::show(data, name),
         Route::Runs => reactive::fixed(WHOLE, || runs::show(data)),
         Route::Run => lazy(LazyPart::Run(data), WHOLE),

@@ -19,7 +19,7 @@ use leptos::prelude::*;
 
 use self::state::Playground;
 use crate::frame::set_title;
-use crate::learn::subject::{self, Page};
+use crate::learn::subject::Page;
 use crate::platform::reactive::{effect, piece, text};
 
 const INTRODUCTION: &str = "Paste your transactions. Interleave tries their interleavings on a real database and shows one that breaks an invariant.";
@@ -39,11 +39,11 @@ pub fn show() -> AnyView {
         (true, false) => "ready",
     });
     view! {
+        {piece(move || Some(page.subject()?.strip(Page::Script)))}
         <div class="playground" data-testid="playground" data-phase=phase>
             <header class="sql-head">
                 <h1>{labels::TITLE}</h1>
                 <p>{INTRODUCTION}</p>
-                {piece(move || subject::strip(Page::Script, page.scene()?))}
             </header>
             <div class="sql-no-script">{notes::note("sql-no-script", NO_SCRIPT)}</div>
             <div role="alert" class="sql-notice">

@@ -206,8 +206,6 @@ pub const STEP_FORWARD: &str = "step-forward";
 pub const NEXT_TROUBLE: &str = "next-trouble";
 /// The state of the connection.
 pub const CONNECTION: &str = "connection";
-/// Runs a lab's typical failure.
-pub const PLAY_EXAMPLE: &str = "play-classic";
 /// Opens a run's spec in the workbench.
 pub const OPEN_WORKBENCH: &str = "open-workbench";
 /// The list of runs.
@@ -264,8 +262,6 @@ pub const IN_FLIGHT_CARD: &str = "tray-card";
 pub const TAKE_OVER: &str = "take-over";
 /// The wait-for graph.
 pub const WAIT_GRAPH: &str = "wait-graph";
-/// Opens or starts the typical failure in manual mode.
-pub const PLAY_MANUALLY: &str = "play-by-hand";
 /// The strategies that can replay the same interleaving.
 pub const OTHER_STRATEGY: &str = "other-strategy";
 /// Replays the interleaving with the chosen one.

@@ -6,5 +6,5 @@ pub mod labels;
 pub mod result_side;
 pub(crate) mod switch;
 pub(crate) mod tile;
-pub(crate) mod units;
+pub mod units;
 pub(crate) mod widgets;

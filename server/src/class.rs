@@ -3,7 +3,7 @@
 //! - `login` admits other machines; `room` is the teacher's page with the join code and the guests.
 //! - `welcome` is the guests' page. It shows or opens the `activity` that the teacher has set.
 //! - `roster` keeps the guests and their work; `progress` assigns that work and shows it on the projector.
-//! - `file` keeps the class across a restart.
+//! - `file` keeps a `snapshot` of the class across a restart.
 //! - `buy` invites the audience to order from the teacher's shop; `shop` keeps that the one on the projector.
 //! - [`talk`] is a list of links with notes, stepped through with two keys.
 //! - `remote` links the desk to the projector; `scripts` run on both, and report a lost server on every page.
@@ -31,6 +31,7 @@ pub(crate) mod roster;
 pub(crate) mod scripts;
 pub(crate) mod shop;
 mod slides;
+mod snapshot;
 pub mod talk;
 mod vote;
 mod welcome;
@@ -53,6 +54,12 @@ use talk::Talk;
 
 /// The pages that need a shared server.
 const CLASS_PAGES: [&str; 6] = ["/join", "/room", "/room/ask", "/talk", vote::VOTE, welcome::WELCOME];
+
+/// The paths of the classroom's pages that a talk can show.
+fn pages() -> impl Iterator<Item = &'static str> {
+    let others = [progress::PROJECTOR, buy::INVITATION, "/follow", "/talk/notes", "/api/docs"];
+    CLASS_PAGES.into_iter().chain(others).chain(slides::Slide::ALL.map(slides::Slide::path))
+}
 
 /// The classroom options of `serve`.
 #[derive(Debug, Default)]

@@ -66,6 +66,17 @@ const PATHS: [(&str, Route); 23] = [
     ("/services", Route::Services),
 ];
 
+/// The page at a path, and the variable part of the path.
+pub(crate) fn route_of(path: &str) -> Option<(Route, &str)> {
+    PATHS.into_iter().find_map(|(pattern, route)| match pattern.split_once('{') {
+        Some((folder, _)) => path
+            .strip_prefix(folder)
+            .filter(|name| !name.is_empty() && !name.contains('/'))
+            .map(|name| (route, name)),
+        None => (path == pattern).then_some((route, "")),
+    })
+}
+
 /// Returns the router for the pages and the static files. Any other path gets the app's "not found" page.
 pub fn router(state: &AppState) -> Router {
     // This fails harmlessly if another server in this process has already done it.
@@ -150,7 +161,6 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
     let document = move || app::html_document(options.clone(), visit.clone(), is_shared);
     let catalog = state.lab.catalog();
     let has_teachers_shop = page == Route::Dashboard && state.owners.teachers(&state.shops).is_some();
-    let tour = if page == Route::Home { Some(state.samples.tour(&state.lab).await) } else { None };
     let is_postgres_pending = state.lab.postgres_state().is_pending();
     let class_scripts = request.extensions().get::<ClassScripts>().cloned();
     let context = move || {
@@ -158,7 +168,6 @@ async fn show(state: AppState, page: Route, mut request: Request) -> Response {
         provide_if_some(class_scripts.clone());
         provide_if_some(static_site.clone());
         provide_if_some((page == Route::Dashboard).then(ideas::menu));
-        provide_if_some(tour.clone());
         provide_if_some(outline.clone());
         provide_if_some(scene.clone());
         provide_if_some(lesson.clone());

@@ -3,7 +3,7 @@
 use std::any::Any;
 
 use axum::extract::{Request, State};
-use axum::middleware::{Next, from_fn, from_fn_with_state, map_request_with_state};
+use axum::middleware::{Next, from_fn, from_fn_with_state, map_request_with_state, map_response_with_state};
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use axum::{Extension, Router};
@@ -34,7 +34,8 @@ pub(crate) fn router(state: AppState) -> Router {
         .layer(CatchPanicLayer::custom(panicked))
         .layer(from_fn_with_state(state.clone(), check_host))
         .layer(from_fn_with_state(state.clone(), login::check))
-        .layer(from_fn_with_state(GuestQuota::new(state.share.clone()), guest_quota::enforce));
+        .layer(from_fn_with_state(GuestQuota::new(state.share.clone()), guest_quota::enforce))
+        .layer(map_response_with_state(state.clone(), class::file::hold_response));
     pages::router(&state)
         .layer(map_request_with_state(state.clone(), class::scripts::attach))
         .merge(login::routes(state.share.as_ref()).layer(Extension(state.room.clone())))

@@ -33,7 +33,7 @@ pub struct ServerConfig {
     pub site: Site,
     /// The options for sharing and talks.
     pub class: Class,
-    /// Where a shared server keeps its class.
+    /// Where the server keeps its class or its talk.
     pub class_file: Option<ClassFile>,
     /// The database servers on which users' SQL scripts may run.
     pub engines: Engines,
@@ -67,9 +67,10 @@ pub async fn serve(
     open_files::raise_limit();
     let state = AppState::new(lab.clone(), listener.local_addr()?, site, class, stop.clone());
     let scripts = Arc::new(Runner::new(engines, stop.clone()).with_postgres_of(lab.clone()));
-    let state = AppState { scripts: scripts.clone(), exercises: Arc::new(exercises), ..state };
+    let (exercises, class_file) = (Arc::new(exercises), class_file.map(Arc::new));
+    let state = AppState { scripts: scripts.clone(), exercises, class_file, ..state };
     let served = CancellationToken::new();
-    let saving = class_file.map(|mut file| {
+    let saving = state.class_file.clone().map(|file| {
         file.restore(&state);
         tokio::spawn(file.keep_current(state.clone(), served.clone()))
     });

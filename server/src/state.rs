@@ -17,6 +17,7 @@ use crate::api::scripts::runner::Runner;
 use crate::api::shops::owners::Owners;
 use crate::class::Class;
 use crate::class::ballot::Ballot;
+use crate::class::file::ClassFile;
 use crate::class::follow::Lead;
 use crate::class::roster::Roster;
 use crate::class::talk::Talk;
@@ -59,6 +60,8 @@ pub struct AppState {
     pub ballot: Arc<Ballot>,
     /// The guests, their work, and what the teacher asks of them.
     pub room: Arc<Roster>,
+    /// Where the class or the talk is kept.
+    pub class_file: Option<Arc<ClassFile>>,
     /// The rate limit of each session.
     pub rate_limiter: Arc<RateLimiter>,
     /// The queue of requests that need many runs: matrices and explorations.
@@ -71,7 +74,7 @@ pub struct AppState {
     pub waiting: Arc<Semaphore>,
     /// The counters for Prometheus.
     pub metrics: Arc<Metrics>,
-    /// The sample runs for the home page's diagrams.
+    /// The sample runs for the pages' diagrams.
     pub samples: Arc<Samples>,
     /// Cancelled when the server must stop. Without it, an open websocket would keep the server running for ever.
     pub stop: CancellationToken,
@@ -102,6 +105,7 @@ impl AppState {
             lead: Arc::default(),
             ballot: Arc::default(),
             room: Arc::default(),
+            class_file: None,
             rate_limiter: Arc::default(),
             trials: Arc::default(),
             feeds: Arc::new(Semaphore::new(FEEDS_MAX)),

@@ -22,6 +22,16 @@ pub async fn create(settings: &Settings) -> Result<Status, Failure> {
     call(Method::Post, &format!("{SHOPS}?standby=1"), json(settings)).await?.parse()
 }
 
+/// Starts a shop for the home page, which stops once it is unwatched.
+pub(crate) async fn create_preview(settings: &Settings) -> Result<Status, Failure> {
+    call(Method::Post, &format!("{SHOPS}?preview=1"), json(settings)).await?.parse()
+}
+
+/// Makes the home page's shop this browser's own.
+pub(crate) async fn keep(id: &str) -> Result<(), Failure> {
+    call(Method::Post, &path(id, "/keep"), None).await.map(drop)
+}
+
 /// A shop's status, and whether this browser may control it.
 pub async fn find(id: &str) -> Result<(Status, bool), Failure> {
     let response = call(Method::Get, &path(id, ""), None).await?;

@@ -12,7 +12,7 @@ use leptos::task::spawn_local;
 use model::shop::comparison::{Comparison, QUESTIONS, Question};
 use model::spec::catalog::EngineCard;
 
-use self::draft::Draft;
+pub(super) use self::draft::{Draft, KEYS};
 pub(crate) use self::report::{OVERLOADED, method};
 use super::stage::change;
 use super::stage::triggers::Concern;

@@ -8,6 +8,7 @@ mod integrity;
 mod interrupted;
 mod manual;
 mod offer;
+pub mod preview;
 mod race;
 mod result;
 mod rewind;

@@ -58,6 +58,9 @@ const ABOUT_TEXT: &str =
 pub const NEXT_STEP_KEY: &str = "f";
 /// Names the side's index, if that is not the side on which the scene opens.
 const SIDE_KEY: &str = "side";
+/// The keys of a scene's address, beside those of its shop.
+pub const KEYS: [&str; 7] =
+    [SIDE_KEY, RACE_KEY, delivery::DELIVER_KEY, PATH_KEY, SUBJECT_KEY, TAB_KEY, IDEA_KEY];
 
 /// Renders the scene with this name.
 pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> AnyView {
@@ -65,7 +68,7 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
         set_title(|| titled(scenes::UNKNOWN));
         return list::unknown(name);
     };
-    let first = first_stop(scene, &mut request.faults);
+    let first = first_stop(scene, &address::query(), &mut request.faults);
     request.setup.traffic.orders_per_s = 0;
     let shop = Shop::new(&request);
     let playback =
@@ -95,6 +98,7 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
         scenes::position(number, SceneSpec::all().count())
     };
     view! {
+        {piece(move || subject::strip(Page::Scene, stop.get().scene.name))}
         {controls::path_guide(playback)}
         <div
             class="scene-page"
@@ -110,7 +114,6 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
                 <h1>{text(move || stop.get().scene.title)}</h1>
                 <span class="scene-position">{text(position)}</span>
                 <p>{text(about)}</p>
-                {piece(move || subject::strip(Page::Scene, stop.get().scene.name))}
                 <div class="scene-tools">
                     {recorded::badge(shop.connection, shop.status, shop.measurements)}
                     <span class="quiet">{text(move || shop.status.versions.with(text::engines))}</span>
@@ -147,8 +150,8 @@ fn postgres_button(shop: Shop, engines: &[EngineCard]) -> AnyView {
 }
 
 /// The side that the address names, or else the scene's opening.
-fn first_stop(scene: &'static SceneSpec, faults: &mut Vec<String>) -> Stop {
-    let Some(side) = address::initial_value(SIDE_KEY) else { return Stop::opening(scene) };
+pub fn first_stop(scene: &'static SceneSpec, query: &[(String, String)], faults: &mut Vec<String>) -> Stop {
+    let Some(side) = address::value(query, SIDE_KEY) else { return Stop::opening(scene) };
     side.parse().ok().and_then(|index| Stop::new(scene, index)).unwrap_or_else(|| {
         let valid = text::number_in(&(0..=scene.sides.len() as u64 - 1));
         faults.push(text::ignored(SIDE_KEY, &side, &valid));

@@ -206,7 +206,7 @@ async fn apply_settings(before: &Status, request: &PageRequest) -> Result<Status
 
 /// Applies a shop's feed until the shop is gone or the page switches to another. Each connection begins with a
 /// snapshot, so a lost connection leaves no gap in the charts.
-async fn follow(shop: Shop, status: Status, is_owner: bool) {
+pub async fn follow(shop: Shop, status: Status, is_owner: bool) {
     let (generation, id) = (shop.join(&status, is_owner), status.id.clone());
     let is_current = || shop.connection.generation() == generation;
     let feed = shops::path(&id, shop.connection.feed_path());

@@ -119,6 +119,8 @@ pub struct PageRequest {
     pub is_presenting: bool,
     /// One sentence for each value that was ignored.
     pub faults: Vec<String>,
+    /// The keys that are not the shop's.
+    pub other_keys: Vec<String>,
 }
 
 impl PageRequest {
@@ -156,15 +158,18 @@ impl PageRequest {
             // The id becomes part of a path.
             SHOP_KEY if is_id(value) => self.shop = Some(value.to_owned()),
             SHOP_KEY => return Err("the id of a shop".to_owned()),
-            TRIGGER_KEY if triggers::named(value).is_none() => {
-                return Err("the name of a trigger, such as duplicate or cut-broker".to_owned());
+            TRIGGER_KEY => {
+                triggers::named(value).ok_or("the name of a trigger, such as duplicate or cut-broker")?;
             }
             port if PORTS.contains(&port) => {
                 self.setup.set_engine(port, value.to_owned());
                 self.has_engine = true;
             }
             _ => {
-                let Some(protection) = Protection::named(key) else { return Ok(()) };
+                let Some(protection) = Protection::named(key) else {
+                    self.other_keys.push(key.to_owned());
+                    return Ok(());
+                };
                 let patch =
                     ProtectionsPatch::of(protection, value).ok_or_else(|| valid_values(protection))?;
                 self.setup.protections = self.setup.protections.with(patch);

@@ -106,7 +106,10 @@ pub fn Header(
     // On the home page the logo leads nowhere new, so the keyboard skips it.
     let tabindex = (location.route() == Some(Route::Home)).then_some("-1");
     let links = (location != Location::Join).then(|| view! { <Navigation location /> }.into_any());
-    let tabs = location.route().map(|page| view! { <Tabs page /> }.into_any());
+    let tabs = location
+        .route()
+        .filter(|page| location == Location::At(*page))
+        .map(|page| view! { <Tabs page /> }.into_any());
     view! {
         <header class="site-header">
             <a class="skip-link" href="#main">{frame::SKIP}</a>
@@ -143,6 +146,7 @@ pub fn Brand(
 fn Navigation(location: Location) -> impl IntoView {
     // The slash key needs the wasm, which only the app's pages load.
     let (current, placeholder) = match location.route() {
+        Some(page) if location == Location::InSubject(page) => (Some(Section::Learn), "Search (/)"),
         Some(page) => (Section::of(page), "Search (/)"),
         None => (None, search::TITLE),
     };

@@ -17,8 +17,7 @@ const WITH_RUST: &str = "Or with Rust:";
 const OPEN: &str = "Open the link that it prints.";
 /// Precedes the path of the link that led here.
 const WANTED: &str = "Your link leads to this path on that server:";
-/// A button of the home page and of this page.
-pub(crate) const TO_LESSONS: &str = "Open the lessons";
+const TO_LESSONS: &str = "Open the lessons";
 
 /// Renders the line above the header; nothing on a server.
 pub(crate) fn notice() -> Option<AnyView> {

@@ -49,6 +49,7 @@ use super::panels::fault_links::FaultLinks;
 use crate::labs::state::CatalogHandle;
 use crate::labs::state::manual::ManualMode;
 use crate::labs::state::replay::{Replay, Restart};
+use crate::learn::subject::{self, Page, Subject};
 use crate::platform::browser;
 use crate::platform::reactive::{Each, Live, effect, piece, piece_when, soon};
 use crate::playground::example_link;
@@ -190,10 +191,11 @@ fn StrategyFacts(card: StrategyCard, scenario: String, catalog: CatalogHandle) -
         }
     });
     let recipe = recipes::links::of_strategy(&scenario, &card.name).map(|name| {
+        let href = subject::link(Subject::in_address(), Page::Recipe, name, recipes::address(name));
         view! {
             <div>
                 <dt>"In your own service"</dt>
-                <dd><a href=recipes::address(name) data-testid="strategy-recipe">{crate::reference::recipes::content::TAKE_HOME}</a></dd>
+                <dd><a href=href data-testid="strategy-recipe">{crate::reference::recipes::content::TAKE_HOME}</a></dd>
             </div>
         }
     });

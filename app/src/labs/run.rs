@@ -18,12 +18,14 @@ use crate::labs::state::draft::{PRESENT_KEY, encode};
 use crate::labs::state::manual::ManualMode;
 use crate::labs::state::replay::{Connection, Replay};
 use crate::labs::state::{CatalogHandle, feed};
+use crate::platform::clipboard;
 use crate::platform::reactive::{Each, attribute, effect, flag, piece, piece_when, press, text};
 use crate::routes::not_found::{Lost, unreadable};
 use crate::routes::page_data::{EmbeddedRun, PageData};
 use crate::routes::{address, following};
 use crate::testids;
 use crate::ui::units;
+use crate::ui::widgets::Button;
 
 /// Precedes the time at which the run was requested.
 const ASKED_AT: &str = "Started at ";
@@ -145,24 +147,39 @@ fn Exports(replay: Replay) -> impl IntoView {
     )
 }
 
-/// A button that pins the run, so that it is not deleted with the older ones.
+/// The buttons that copy the run's link and that pin it. Copying pins it too, so that the link keeps working.
 #[component]
 fn Pin(replay: Replay) -> impl IntoView {
     let problem = RwSignal::new(None);
     let pinned = RwSignal::new(replay.run.with_untracked(|run| run.as_ref().is_some_and(|run| run.pinned)));
-    let toggle = press(move || {
-        let Some(id) = replay.run.with_untracked(|run| run.as_ref().map(|run| run.id.clone())) else {
-            return;
-        };
+    let id =
+        move || replay.run.with_untracked(|run| run.as_ref().map(|run| run.id.clone())).unwrap_or_default();
+    let pin = move |wanted: bool| {
         problem.set(None);
         spawn_local(async move {
-            match runs::pin(&id, !pinned.get_untracked()).await {
+            match runs::pin(&id(), wanted).await {
                 Ok(now) => pinned.set(now),
                 Err(refused) => problem.set(Some(refused.detail)),
             }
         });
+    };
+    let toggle = press(move || pin(!pinned.get_untracked()));
+    let copied = RwSignal::new(None);
+    let copy = move || {
+        if !pinned.get_untracked() {
+            pin(true);
+        }
+        clipboard::copy(&window().location().href().unwrap_or_default(), move |has_worked| {
+            copied.set(Some(has_worked))
+        });
+    };
+    let copy_label = text(move || match copied.get() {
+        None => "Copy link",
+        Some(true) => "Copied",
+        Some(false) => "Copy it from the address bar",
     });
     view! {
+        {Button::changing("run-copy-link", copy_label).on_press(copy)}
         <button
             type="button"
             class="button"

@@ -8,6 +8,7 @@ use model::spec::catalog::Catalog;
 use super::summary;
 use crate::frame::set_title;
 use crate::platform::reactive::Each;
+use crate::routes::address;
 use crate::routes::not_found::unreadable;
 use crate::routes::page_data::{EmbeddedRun, PageData};
 use crate::testids;
@@ -16,21 +17,33 @@ use crate::ui::units;
 /// The page's title, and the link to it.
 pub(crate) const TITLE: &str = "Runs";
 /// The introduction.
-const ABOUT: &str = "The latest runs on this server, pinned runs first. Each has its own page that \
+pub(crate) const ABOUT: &str = "The latest runs on this server, pinned runs first. Each has its own page that \
     you can share and step through. Pin a run to keep it when older runs are deleted.";
 
 /// The path of this page. A run's path adds its id.
 pub const PAGE: &str = "/runs";
+/// The runs on one page.
+pub const RUNS_LISTED: usize = 100;
+/// The key of the id below which a later page begins.
+pub const BEFORE_KEY: &str = "before";
 /// The number of settings that are listed: scenario, strategy and database.
 const FACTS: usize = 3;
 
 /// Renders the list, or the reason why it could not be read.
-pub fn show(PageData { catalog, shown, problem }: PageData) -> AnyView {
+pub(crate) fn show(PageData { catalog, mut shown, problem }: PageData) -> AnyView {
     set_title(|| crate::ui::labels::titled(TITLE));
     if let Some(sentence) = problem {
         return unreadable(sentence);
     }
-    let none = shown.is_empty().then(|| view! { <p class="panel">"Nothing has been run yet."</p> });
+    let is_first = address::initial_value(BEFORE_KEY).is_none();
+    let none = if is_first { "Nothing has been run yet." } else { "There are no older runs." };
+    let none = shown.is_empty().then(|| view! { <p class="panel">{none}</p> });
+    let older = shown.last().filter(|_| shown.len() >= RUNS_LISTED).map(|oldest| {
+        let href = format!("{PAGE}?{BEFORE_KEY}={}", oldest.run.id);
+        view! { <a class="button" href=href data-testid="runs-older">"Older runs"</a> }
+    });
+    let newest = (!is_first).then(|| view! { <a href=PAGE>"Newest runs"</a> });
+    shown.sort_by_key(|shown| !(is_first && shown.run.pinned));
     let items = shown.iter().map(|EmbeddedRun { run, .. }| item(run, &catalog)).each();
     view! {
         <div class="challenges">
@@ -40,6 +53,7 @@ pub fn show(PageData { catalog, shown, problem }: PageData) -> AnyView {
             </div>
             {none}
             <ol class="runs" data-testid=testids::RUNS>{items}</ol>
+            <p class="reference-links">{older}{newest}</p>
         </div>
     }
     .into_any()

@@ -16,6 +16,7 @@ use crate::labs::state::draft::{
 };
 use crate::labs::state::form::Form;
 use crate::labs::state::replay::{PICKED, Replay};
+use crate::learn::path::PATH_KEY;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, flag, piece, piece_when, press, text};
 use crate::routes::address::{self, Pairs};
@@ -73,8 +74,9 @@ fn WorkbenchBody(
     });
     replay.look_like(address::parse_view(&pairs));
     let (draft, errors) = catalog.with_value(|catalog| {
-        let is_bare =
-            pairs.iter().all(|(key, _)| [DETAIL_KEY, SECTION_KEY, SUBJECT_KEY].contains(&key.as_str()));
+        let is_bare = pairs
+            .iter()
+            .all(|(key, _)| [DETAIL_KEY, SECTION_KEY, SUBJECT_KEY, PATH_KEY].contains(&key.as_str()));
         let pairs = if is_bare { Draft::opening(&lab, catalog) } else { pairs };
         Draft::read(&lab, pairs, catalog)
     });
@@ -96,6 +98,7 @@ fn WorkbenchBody(
         workbench.opens_all.then(|| view! { <input type="hidden" name=DETAIL_KEY value=ALL_DETAIL /> });
     set_title(|| crate::ui::labels::titled(&title));
     view! {
+        {origin::strip(workbench)}
         <div
             class="workbench"
             class:presenting=flag(move || presenting.get())
@@ -147,8 +150,8 @@ fn Head(workbench: Workbench, title: String) -> impl IntoView {
     view! {
         <div class="page-head">
             <h1>{title}</h1>
-            {origin::strip(workbench)}
             <Origin workbench />
+            <a class="button quiet-button" data-testid="to-runs" href=super::runs::PAGE>"Earlier runs"</a>
             <a class="button" data-testid=testids::COMPARE href=comparison>"Compare strategies"</a>
         </div>
     }

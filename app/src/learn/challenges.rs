@@ -19,7 +19,7 @@ use crate::ui::icon::{Icon, Sign};
 /// The page's title.
 pub(crate) const TITLE: &str = "Challenges";
 /// The introduction.
-const ABOUT: &str = "Short tasks in teaching order. In some you cause a bug, in others you \
+pub(crate) const ABOUT: &str = "Short tasks in teaching order. In some you cause a bug, in others you \
     prevent one. Every step runs on a real database, and your solution is checked against the run's journal. \
     Your progress is stored in this browser.";
 /// Marks a solved challenge.

@@ -23,8 +23,8 @@ use crate::routes::not_found::Lost;
 use crate::routes::route::EXERCISES;
 use crate::ui::widgets::Button;
 
-const TITLE: &str = "Exercises";
-const INTRODUCTION: &str = "Break a real SQL handler by ordering its statements. Then write the fix, which is checked against the races.";
+pub(crate) const TITLE: &str = "Exercises";
+pub(crate) const INTRODUCTION: &str = "Break a real SQL handler by ordering its statements. Then write the fix, which is checked against the races.";
 pub(crate) const SOLVED: &str = "Solved";
 pub(crate) const TRY_AGAIN: &str = "Try again";
 const DONE: &str = " \u{2713}";
@@ -93,6 +93,7 @@ pub(crate) fn show(name: &str) -> AnyView {
         (None, None) => view! { <p class="quiet exercise-loading">"Loading\u{2026}"</p> }.into_any(),
     };
     view! {
+        {subject::strip(Page::Exercise, name)}
         <div
             class="playground exercise"
             data-testid="exercise"
@@ -103,7 +104,6 @@ pub(crate) fn show(name: &str) -> AnyView {
                 <h1>{title}</h1>
                 {place}
                 {trail}
-                {subject::strip(Page::Exercise, name)}
                 <p class="exercise-summary">{summary}</p>
             </header>
             <div class="sql-no-script">{notes::note("sql-no-script", "Exercises need JavaScript.")}</div>

@@ -8,6 +8,7 @@ mod rows;
 mod scope;
 mod solution;
 mod state;
+mod work;
 
 use leptos::prelude::*;
 use model::shop::incidents::{CASE_KEY, CaseFile, INCIDENTS, Incident, SEED_KEY, Seed};

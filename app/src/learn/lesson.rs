@@ -19,14 +19,14 @@ use self::plan::LessonPage;
 pub use self::quiz::answer_order;
 use self::scene::Scene;
 use super::lessons::PAGE;
-use super::path::{Kind, content, links};
+use super::path::{Kind, Track, content, links};
 use crate::frame::keys;
 use crate::frame::set_title;
 use crate::labs::state::CatalogHandle;
 use crate::labs::state::draft::PRESENT_KEY;
 use crate::learn::challenges::links as challenges_links;
 use crate::learn::lessons::provided::served_lessons;
-use crate::learn::subject::{self, Page};
+use crate::learn::subject::{self, Page, Subject};
 use crate::platform::embedded;
 use crate::platform::reactive::{Each, flag};
 use crate::reference::recipes;
@@ -88,11 +88,12 @@ fn Body(index: usize, plan: LessonPage, catalog: CatalogHandle) -> impl IntoView
     let opening = scene.map(|scene| opening::show(name, scene, plan.endings.clone(), catalog));
     set_title(|| crate::ui::labels::titled(&lesson.title));
     view! {
+        {subject::strip(Page::Lesson, &lesson.name)}
         <article class="lesson" class:presenting=flag(move || presenting.get())>
             <div class="lesson-start">
                 <header class="lesson-head">
                     {links::trail(Kind::Lesson, &lesson.name)}
-                    <div class="lesson-title"><h1>{lesson.title}</h1>{subject::strip(Page::Lesson, &lesson.name)}</div>
+                    <h1>{lesson.title}</h1>
                     <div class="lesson-aim">{prose::paragraphs(&plan.idea)}</div>
                 </header>
                 {opening}
@@ -134,24 +135,29 @@ fn other_links(index: usize, lesson: &Lesson, recipe: Option<&str>, catalog: Cat
     };
     let next = catalog.with_value(|catalog| catalog.lessons.get(index + 1).cloned());
     let next = next.map(|next| {
-        link(testids::LESSON_NEXT, format!("{PAGE}/{}", next.name), content::skip_to(&next.title))
+        link(
+            testids::LESSON_NEXT,
+            Track::current().address(&format!("{PAGE}/{}", next.name)),
+            content::skip_to(&next.title),
+        )
     });
     let challenge = catalog.with_value(|catalog| catalog.challenge(&lesson.challenge).cloned());
     let challenge = challenge.map(|challenge| {
         link(
             testids::LESSON_CHALLENGE,
-            challenges_links::play_address(&challenge.name),
+            Track::current().address(&challenges_links::play_address(&challenge.name)),
             challenge_text(&challenge.title),
         )
     });
     let lab = catalog.with_value(|catalog| lab_title(catalog, &lesson.lab));
-    let in_subject = |page, address| subject::from_lesson(&lesson.name, page, address);
+    let in_subject =
+        |page, name, address| subject::link(Subject::of(Page::Lesson, &lesson.name), page, name, address);
     let lab =
-        link(testids::LESSON_LAB, in_subject(Page::Lab, format!("/labs/{}", lesson.lab)), lab_text(&lab));
+        link(testids::LESSON_LAB, in_subject(Page::Lab, "", format!("/labs/{}", lesson.lab)), lab_text(&lab));
     let recipe = recipe.map(|name| {
         link(
             "lesson-recipe",
-            in_subject(Page::Recipe, recipes::address(name)),
+            in_subject(Page::Recipe, name, recipes::address(name)),
             crate::reference::recipes::content::TAKE_HOME.to_owned(),
         )
     });

@@ -1,6 +1,6 @@
 //! Renders the learning path: the topics by lab, each with its lesson, challenges and exercises, and this browser's progress.
 
-mod essentials;
+pub(crate) mod essentials;
 pub(crate) mod provided;
 
 use leptos::prelude::*;
@@ -25,10 +25,10 @@ use crate::routes::not_found::unreadable;
 use crate::routes::page_data::PageData;
 use crate::routes::route::EXERCISES;
 use crate::ui::icon::{Icon, Sign};
-use crate::{dashboard, home, testids};
+use crate::{dashboard, testids};
 
 /// The introduction.
-const ABOUT: &str = "Each topic builds on the last. In its lesson you play a scene, and predict \
+pub(crate) const ABOUT: &str = "Each topic builds on the last. In its lesson you play a scene, and predict \
     real runs. In its challenges you cause the bug, or prevent it. In its exercises you write the fix. \
     You can skip any page, and extras do not count.";
 /// Marks a lesson whose main questions are answered.
@@ -227,7 +227,7 @@ fn LabTopics(lab: LabCard, topics: Vec<Topic>, progress: Progress) -> impl IntoV
             <div class="path-head">
                 <h2 id=heading_id>{title}</h2>
                 <a class="button live-only" href=lab_address>
-                    {home::WORKBENCH}
+                    "Open the lab"
                     <span class="visually-hidden">{format!(": {}", lab.title)}</span>
                 </a>
             </div>

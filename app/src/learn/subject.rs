@@ -1,6 +1,7 @@
-//! Renders the strip that joins the pages of one subject. Its style is `style/parts/subject.css`.
+//! Renders the strip that joins the pages of one subject, and makes every link between them. Its style is `style/parts/subject.css`.
 //!
-//! A page that several subjects share belongs to the first of them, unless its address names another.
+//! A page that several subjects share belongs to the first of them, unless its address names another. A page renders
+//! its strip first, beside its root element, so that the style sheet can put it in the same place.
 
 mod list;
 
@@ -10,7 +11,8 @@ use model::shop::scenes::SceneSpec;
 use self::list::SUBJECTS;
 pub(crate) use self::list::Subject;
 use super::lessons;
-use crate::labs::state::draft::SUBJECT_KEY;
+use super::path::Track;
+use crate::labs::state::draft::{SUBJECT_KEY, encode};
 use crate::platform::reactive::Each;
 use crate::reference::recipes;
 use crate::routes::address;
@@ -68,17 +70,16 @@ impl Subject {
         }
     }
 
-    /// The value of [`SUBJECT_KEY`] for one of the subject's pages; none if that is the default. A lab has no default.
+    /// The value of [`SUBJECT_KEY`] for one of the subject's pages; none if that is the default. A lab and a script have
+    /// no default.
     pub fn key_on(&self, page: Page) -> Option<&'static str> {
         let default = self.page(page).and_then(|name| Self::sharing(page, name).next());
-        (page == Page::Lab || default?.name != self.name).then_some(self.name)
+        (matches!(page, Page::Lab | Page::Script) || default?.name != self.name).then_some(self.name)
     }
 
-    /// Adds the subject to the address of one of its pages, so that the strip there leads back.
+    /// Adds the subject and the learner's path to the address of one of its pages, so that the strip there leads back.
     pub fn add_to(&self, page: Page, address: String) -> String {
-        let Some(name) = self.key_on(page) else { return address };
-        let separator = if address.contains('?') { '&' } else { '?' };
-        format!("{address}{separator}{SUBJECT_KEY}={name}")
+        with_keys(address, self.key_on(page))
     }
 
     /// The address of the subject's page of one kind.
@@ -122,12 +123,18 @@ pub(crate) fn strip(page: Page, name: &str) -> Option<AnyView> {
     Some(Subject::of(page, name)?.strip(page))
 }
 
-/// Adds a lesson's subject, if it has one, to an address that the lesson links to.
-pub(crate) fn from_lesson(lesson: &str, target: Page, address: String) -> String {
-    match Subject::of(Page::Lesson, lesson) {
-        Some(subject) => subject.add_to(target, address),
-        None => address,
-    }
+/// Makes a link from a page about `from` to the page of this kind and name. It keeps the learner's path, and the
+/// subject too if that page is the subject's. Any run of a lab is, and any script.
+pub(crate) fn link(from: Option<&Subject>, target: Page, name: &str, address: String) -> String {
+    let own = from
+        .filter(|subject| matches!(target, Page::Lab | Page::Script) || subject.page(target) == Some(name));
+    with_keys(address, own.and_then(|subject| subject.key_on(target)))
+}
+
+fn with_keys(address: String, subject: Option<&str>) -> String {
+    let subject = subject.map(|name| (SUBJECT_KEY.to_owned(), name.to_owned()));
+    let query = encode(&Vec::from_iter(subject.into_iter().chain(Track::pair())));
+    if address.contains('?') { address + &query.replacen('?', "&", 1) } else { address + &query }
 }
 
 /// The scene whose code a script of the playground repeats.

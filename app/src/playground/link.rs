@@ -10,6 +10,8 @@ use wasm_bindgen::JsValue;
 use super::state::Playground;
 use super::{PAGE, commands, editor, labels};
 use crate::client::scripts::{self, Example};
+use crate::learn::subject::{self, Page};
+use crate::platform::reactive::effect;
 use crate::platform::{browser, clipboard};
 
 const DAMAGED_LINK: &str =
@@ -18,6 +20,10 @@ const DAMAGED_LINK: &str =
 const EXAMPLE_KEY: &str = "example";
 const SCRIPT_KEY: &str = "script";
 const DATABASE_KEY: &str = "database";
+/// The script's length in bytes. It stands before the script, so that a link that was cut off still has it.
+const LENGTH_KEY: &str = "length";
+/// The key under which this tab stores the address of its script.
+const STORED: &str = "playground-script";
 
 /// Fetches the examples and the databases, opens the address, and follows Back and Forward.
 pub fn start(page: Playground) {
@@ -37,6 +43,13 @@ pub fn start(page: Playground) {
             commands::find_at_start(page);
         }
         page.is_ready.set(true);
+    });
+    effect(move || {
+        let (query, fragment) = own_parts(page);
+        // The example that stands in for a damaged link must not replace the user's script.
+        if page.is_ready.get() && (!fragment.is_empty() || page.notice.with_untracked(Option::is_none)) {
+            browser::save_in_tab(STORED, &[query, fragment].concat());
+        }
     });
     let _ = window_event_listener(ev::popstate, move |_| {
         let fragment = window().location().hash().unwrap_or_default();
@@ -82,29 +95,52 @@ pub fn copy(page: Playground, done: impl Fn(bool) + Copy + 'static) {
 }
 
 fn address(page: Playground) -> String {
-    let text = page.text.get_untracked();
-    let database =
-        page.chosen.get_untracked().map(|name| format!("&{DATABASE_KEY}={name}")).unwrap_or_default();
-    match page.example.get_untracked().filter(|example| example.text == text) {
-        Some(example) => format!("{PAGE}?{EXAMPLE_KEY}={}{database}", example.name),
+    let (query, fragment) = untrack(|| own_parts(page));
+    subject::link(untrack(|| page.subject()), Page::Script, "", [PAGE, &query].concat()) + &fragment
+}
+
+/// The query and the fragment that open the script.
+fn own_parts(page: Playground) -> (String, String) {
+    let text = page.text.get();
+    let database = page.chosen.get().map(|name| format!("&{DATABASE_KEY}={name}")).unwrap_or_default();
+    match page.example.get().filter(|example| example.text == text) {
+        Some(example) => (format!("?{EXAMPLE_KEY}={}{database}", example.name), String::new()),
         None => {
-            format!("{PAGE}#{SCRIPT_KEY}={}{database}", String::from(js_sys::encode_uri_component(&text)))
+            let script = String::from(js_sys::encode_uri_component(&text));
+            (format!("?{LENGTH_KEY}={}{database}", text.len()), format!("#{SCRIPT_KEY}={script}"))
         }
     }
 }
 
-fn open_address(page: Playground) {
+/// The page's query and fragment. If they name no script, those of the script that this tab had last.
+fn wanted_parts() -> (String, String) {
     let location = window().location();
     let (query, fragment) = (location.search().unwrap_or_default(), location.hash().unwrap_or_default());
+    let is_bare = query.is_empty() && value(&fragment, SCRIPT_KEY).is_none();
+    match browser::load_from_tab(STORED).filter(|_| is_bare) {
+        Some(stored) => {
+            let (query, fragment) = stored.split_once('#').unwrap_or((&stored, ""));
+            (query.to_owned(), fragment.to_owned())
+        }
+        None => (query, fragment),
+    }
+}
+
+fn open_address(page: Playground) {
+    let (query, fragment) = wanted_parts();
     let database = |pairs: &str| {
         let name = value(pairs, DATABASE_KEY)?;
         labels::DATABASES.iter().any(|(known, _)| *known == name).then(|| name.to_owned())
     };
-    let linked = value(&fragment, SCRIPT_KEY).map(js_sys::decode_uri_component);
-    if let Some(Ok(text)) = &linked {
+    let length: Option<usize> = value(&query, LENGTH_KEY).and_then(|length| length.parse().ok());
+    let linked = value(&fragment, SCRIPT_KEY).or(length.map(|_| "")).map(|script| {
+        let text = String::from(js_sys::decode_uri_component(script).ok()?);
+        (text.len() >= length.unwrap_or(0)).then_some(text)
+    });
+    if let Some(Some(text)) = &linked {
         // A text area holds only line feeds.
-        let text = String::from(text).replace("\r\n", "\n").replace('\r', "\n");
-        return load(page, text, database(&fragment), None);
+        let text = text.replace("\r\n", "\n").replace('\r', "\n");
+        return load(page, text, database(&fragment).or_else(|| database(&query)), None);
     }
     let name = value(&query, EXAMPLE_KEY).filter(|_| linked.is_none());
     let (named, first) = page.problems.with_untracked(|problems| {

@@ -7,7 +7,7 @@ use leptos::prelude::*;
 use super::shown::Shown;
 use crate::client::scripts::{Database, Example, Problem, Progress};
 use crate::client::transport::Failure;
-use crate::learn::subject::scene_of_script;
+use crate::learn::subject::{Page, Subject, scene_of_script};
 
 /// The page's signals.
 #[derive(Clone, Copy)]
@@ -113,6 +113,11 @@ impl Playground {
     /// The name of the scene whose script was opened last.
     pub fn scene(self) -> Option<&'static str> {
         self.example.with(|example| Some(scene_of_script(&example.as_ref()?.name)?.name))
+    }
+
+    /// The subject that the address names, or else that of the scene whose script is open.
+    pub fn subject(self) -> Option<&'static Subject> {
+        Subject::in_address().or_else(|| Subject::of(Page::Script, self.scene()?))
     }
 
     /// Why a database cannot be used.

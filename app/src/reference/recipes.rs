@@ -15,6 +15,7 @@ use super::symptoms::{self, content as symptoms_content};
 use crate::dashboard::scene_link::scene_address;
 use crate::frame::set_title;
 use crate::learn::lessons;
+use crate::learn::subject::{self, Page, Subject};
 use crate::platform::reactive::Each;
 use crate::playground::example_link::EXAMPLE;
 use crate::routes::not_found::Lost;
@@ -136,11 +137,11 @@ pub fn show(name: &str) -> AnyView {
         .is_some()
         .then(|| view! { <p class="quiet"><a href="#production">{IN_PRODUCTION}</a></p> });
     view! {
+        {links::strip(recipe.name)}
         <article class="recipe">
             <header>
                 <p class="quiet"><a href=PAGE>"All recipes"</a></p>
                 <h1>{recipe.title}</h1>
-                {links::strip(recipe.name)}
                 <p>{recipe.summary}" "{recipe.when}</p>
                 {production_link}
             </header>
@@ -220,17 +221,23 @@ fn ways_to_try(recipe: &Recipe, catalog: &Catalog) -> Vec<AnyView> {
         view! { <li><a href=href data-testid=testid>{text}</a></li> }.into_any()
     };
     let mut views = Vec::new();
-    if let Some(scene) = SceneSpec::all().find(|scene| scene.recipe == Some(recipe.name)) {
-        views.push(link("recipe-scene", scene_address(scene, Vec::new()), content::scene(scene.title)));
+    let from = Subject::of(Page::Recipe, recipe.name);
+    let own_scene = from.and_then(|subject| SceneSpec::named(subject.scene?));
+    if let Some(scene) =
+        own_scene.or_else(|| SceneSpec::all().find(|scene| scene.recipe == Some(recipe.name)))
+    {
+        let address = subject::link(from, Page::Scene, scene.name, scene_address(scene, Vec::new()));
+        views.push(link("recipe-scene", address, content::scene(scene.title)));
     }
     if let Some(symptom) = symptoms_content::all().find(|symptom| symptom.name == recipe.symptom) {
-        let [failing, fixed] = symptoms::run_addresses(symptom, catalog);
+        let [failing, fixed] =
+            symptoms::run_addresses(symptom, catalog).map(|run| subject::link(from, Page::Lab, "", run));
         views.push(link("recipe-bug", failing, "The bug in the lab".to_owned()));
         views.push(link("recipe-fix", fixed, "The fix in the lab".to_owned()));
     }
     views.push(link(
         "recipe-example",
-        format!("{EXAMPLE}{}", recipe.example),
+        subject::link(from, Page::Script, "", format!("{EXAMPLE}{}", recipe.example)),
         "The pattern in the SQL playground".to_owned(),
     ));
     let taught = catalog
@@ -238,7 +245,9 @@ fn ways_to_try(recipe: &Recipe, catalog: &Catalog) -> Vec<AnyView> {
         .iter()
         .filter(|lesson| links::in_lesson(&lesson.name).as_deref() == Some(recipe.name));
     views.extend(taught.map(|lesson| {
-        link("recipe-lesson", format!("{}/{}", lessons::PAGE, lesson.name), content::lesson(&lesson.title))
+        let address =
+            subject::link(from, Page::Lesson, &lesson.name, format!("{}/{}", lessons::PAGE, lesson.name));
+        link("recipe-lesson", address, content::lesson(&lesson.title))
     }));
     views
 }

@@ -12,7 +12,7 @@ use crate::labs::workbench::{self, Workbench};
 use crate::labs::{compare, run};
 use crate::learn::{challenge, challenges, exercises, incidents, lesson, lessons};
 use crate::routes::page_data::PageData;
-use crate::{dashboard, home, playground};
+use crate::{dashboard, playground};
 
 /// A part of a page whose code is loaded lazily.
 pub enum LazyPart {
@@ -40,8 +40,8 @@ pub enum LazyPart {
     Incidents,
     /// One incident, by its name.
     Incident(String),
-    /// The tour on the home page.
-    Tour,
+    /// The live shop on the home page.
+    Preview,
     /// The home page's link to the step at which the learner stopped.
     Resume,
     /// The learner's result above the summary.
@@ -69,7 +69,7 @@ fn show(part: LazyPart) -> AnyView {
         LazyPart::Exercise(name) => exercises::show(&name),
         LazyPart::Incidents => incidents::list(None),
         LazyPart::Incident(name) => incidents::show(&name),
-        LazyPart::Tour => home::tour::show(),
+        LazyPart::Preview => dashboard::preview(),
         LazyPart::Resume => crate::learn::path::links::resume(),
         LazyPart::Ending => crate::learn::path::ending::show(),
         LazyPart::Dashboard(data) => dashboard::show(data),

@@ -78,7 +78,8 @@ pub enum Durability {
 }
 
 /// The reason for ending a run whose entries could not be stored.
-pub(crate) const NOT_STORED: &str = "the journal could not keep this run's entries";
+pub(crate) const NOT_STORED: &str =
+    "the journal could not store this run's entries; see whether the server's disk is full";
 
 /// The journal of all runs.
 #[derive(Debug, Clone)]

@@ -88,6 +88,9 @@ pub enum OpenError {
     /// The data folder cannot be used.
     #[error("{0}")]
     Data(String),
+    /// Another process has the data folder.
+    #[error("{0}")]
+    InUse(String),
     /// A configured backend cannot be used.
     #[error("{0}")]
     Engine(String),

@@ -364,7 +364,9 @@ impl LabRunner {
             cancel.cancel();
         }
         let finished = running.await.map_err(|error| Error::new(error.to_string()))?;
-        Ok((finished?, stored?))
+        // A failure to store is the cause of the run's own error.
+        let verdict = stored?;
+        Ok((finished?, verdict))
     }
 
     /// Waits for the run's connections first and for a slot second, so that it does not block runs that need no

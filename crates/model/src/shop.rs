@@ -46,7 +46,7 @@ pub use settings::{
     Compensation, Dedup, Engines, Ordering, Patch, Protection, Protections, ProtectionsPatch, Publishing,
     Requests, Routing, Settings, Stock, WRITERS, stock_name, switch_name, writer_of,
 };
-pub use tour::{TourRecording, TourStop};
+pub use tour::TourStop;
 pub use trace::{StepKind, StockRow, TRACED_TRIGGERS, Trace, TraceFrame, TraceStep, ViewChange};
 pub use traffic::{Backoff, CONSUMERS_MAX, SENDS_MAX, Setting, Traffic, TrafficPatch};
 pub use trigger::{Description, Need, Trigger};

@@ -28,7 +28,7 @@ const APP: [&str; 6] = [
 
 /// The layers of the dashboard, top first.
 const DASHBOARD: [&str; 11] = [
-    "console",
+    "console faults",
     "scene",
     "sale",
     "compare dialogs",

@@ -14,7 +14,7 @@ use model::shop::{Action, ActionResult, AnomalyKind, DEAD_LETTERS, Settings, TAB
 use tokio::time::{Instant, sleep, timeout};
 
 use super::products::SCARCE;
-use super::tour::on_new_shop;
+use super::recording::on_new_shop;
 use super::{Shop, ShopError};
 use lab_runner::runs::LabRunner;
 

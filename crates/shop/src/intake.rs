@@ -14,8 +14,8 @@ use super::{Audit, Health, Journal, Limits, OrderService, Progress, Request, Sho
 const WAITING_MAX: usize = 64;
 /// They also stay away while the consumers are this many events behind.
 const LAG_MAX: u64 = 30_000;
-/// Resends and spikes leave one in this many places of the queue to callers.
-const KEPT_FOR_CALLERS: usize = 6;
+/// Resends and spikes leave this many eighths of the queue to callers.
+const EIGHTHS_FOR_CALLERS: usize = 3;
 /// The most orders whose last version is not yet written.
 const UNFINISHED_MAX: usize = 4_096;
 
@@ -93,7 +93,8 @@ impl Intake {
 
     /// Takes a place even in a queue that is backed up, because that is when customers send again.
     pub(crate) fn enqueue_resend(&self) -> Option<Queued> {
-        let has_room = self.queue.available_permits() > self.limits.orders_in_flight / KEPT_FOR_CALLERS;
+        let has_room =
+            self.queue.available_permits() > self.limits.orders_in_flight * EIGHTHS_FOR_CALLERS / 8;
         has_room.then(|| self.enqueue().ok()).flatten()
     }
 

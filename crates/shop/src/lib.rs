@@ -29,12 +29,14 @@ mod meter;
 mod network;
 mod orders;
 mod parts;
+mod preview;
 mod products;
 mod progress;
 mod protections;
 mod race;
 mod random_faults;
 mod reader;
+mod recording;
 mod results;
 mod scenes;
 mod schema;
@@ -42,7 +44,6 @@ mod switches;
 mod tables;
 mod tempo;
 mod timings;
-mod tour;
 mod tracer;
 mod triggers;
 mod validation;
@@ -83,12 +84,13 @@ pub use incidents::{record_attempt, record_case, record_seeded_attempt, record_s
 pub use instance::Shop;
 use lab_runner::StartError;
 use lab_runner::runs::{LabRunner, Priority};
-pub use tour::{record_side, record_tour};
+pub use preview::{PREVIEW_UNWATCHED_MAX, PREVIEWS_MAX};
+pub use recording::record_side;
 
 /// The most shops on one server. One place is reserved for the teacher.
 pub const SHOPS_MAX: usize = 64;
-/// The most orders of one shop that wait for their response.
-pub const ORDERS_IN_FLIGHT_MAX: usize = 192;
+/// The most orders of one shop that wait for their response: more than the guests of a full class.
+pub const ORDERS_IN_FLIGHT_MAX: usize = 256;
 /// Beyond this many unsent outbox rows, orders are refused.
 pub const OUTBOX_DEPTH_MAX: u64 = 100_000;
 /// Settled orders beyond this many are pruned.
@@ -191,6 +193,7 @@ struct Registry {
 struct Slot {
     rank: Priority,
     orders_per_s: u64,
+    is_preview: bool,
     /// `None` while it starts.
     shop: Option<Shop>,
 }
@@ -223,14 +226,22 @@ impl Shops {
     /// # Errors
     /// When a setting is invalid, a limit is reached, or an engine is missing or does not answer.
     pub async fn start(&self, settings: Settings, rank: Priority) -> Result<Shop, ShopError> {
+        self.start_as(settings, rank, false).await
+    }
+
+    async fn start_as(
+        &self,
+        settings: Settings,
+        rank: Priority,
+        is_preview: bool,
+    ) -> Result<Shop, ShopError> {
         validation::settings(&settings)?;
         let (id, registry) = (Uuid::now_v7().to_string(), self.0.clone());
-        let replaced = registry.reserve(&id, rank, Traffic::DEFAULT.with(settings.traffic).orders_per_s)?;
+        let orders_per_s = Traffic::DEFAULT.with(settings.traffic).orders_per_s;
+        let replaced = registry.reserve(&id, Slot { rank, orders_per_s, is_preview, shop: None })?;
         // In a task, so that a caller who hangs up leaves no half-started shop.
         detached(async move {
-            if let Some(replaced) = replaced {
-                replaced.stop_because("The system was abandoned, and a new one needed its place.").await;
-            }
+            stop_replaced(replaced).await;
             let started = Shop::start(id.clone(), settings, rank, &registry).await;
             match (&started, registry.places().entry(id)) {
                 (Ok(shop), place) => drop(place.and_modify(|place| place.shop = Some(shop.clone()))),
@@ -274,22 +285,33 @@ impl Registry {
     }
 
     /// Reserves a place. Returns the abandoned shop that has lost it, which the caller must stop.
-    fn reserve(&self, id: &str, rank: Priority, orders_per_s: u64) -> Result<Option<Shop>, ShopError> {
+    fn reserve(&self, id: &str, slot: Slot) -> Result<Option<Shop>, ShopError> {
         let mut places = self.places();
-        let is_reserved =
-            rank != Priority::First && places.values().all(|place| place.rank != Priority::First);
-        let is_full = places.len() + usize::from(is_reserved) >= self.limits.shops;
-        let replaced = is_full.then(|| self.longest_abandoned(&places)).transpose()?;
+        let previews = places.values().filter(|place| place.is_preview).count();
+        if slot.is_preview && previews >= PREVIEWS_MAX {
+            return Err(ShopError::Limit(format!("This server runs at most {PREVIEWS_MAX} previews.")));
+        }
+        let replaced = if slot.is_preview { None } else { self.make_room(&places, slot.rank)? };
         let freed = replaced.as_ref().map_or(id, Shop::id);
-        check_traffic(&places, freed, orders_per_s)?;
+        check_traffic(&places, freed, slot.orders_per_s)?;
         places.remove(freed);
-        places.insert(id.to_owned(), Slot { rank, orders_per_s, shop: None });
+        places.insert(id.to_owned(), slot);
         Ok(replaced)
+    }
+
+    /// The shop that must go before the server can take one more; none while there is a free place.
+    fn make_room(&self, places: &BTreeMap<String, Slot>, rank: Priority) -> Result<Option<Shop>, ShopError> {
+        let mut taken = places.values().filter(|place| !place.is_preview);
+        let count = taken.clone().count();
+        let is_reserved = rank != Priority::First && taken.all(|place| place.rank != Priority::First);
+        (count + usize::from(is_reserved) >= self.limits.shops)
+            .then(|| self.longest_abandoned(places))
+            .transpose()
     }
 
     /// The shop that a full server gives up for a new one. That is never the teacher's.
     fn longest_abandoned(&self, places: &BTreeMap<String, Slot>) -> Result<Shop, ShopError> {
-        let others = places.values().filter(|place| place.rank != Priority::First);
+        let others = places.values().filter(|place| place.rank != Priority::First && !place.is_preview);
         let abandoned = others.filter_map(|place| place.shop.clone()).filter(Shop::is_abandoned);
         abandoned.max_by_key(Shop::unwatched_for).ok_or_else(|| {
             ShopError::Limit(format!(
@@ -305,6 +327,12 @@ impl Registry {
         let mut places = self.places();
         check_traffic(&places, id, orders_per_s)?;
         places.get_mut(id).map(|place| place.orders_per_s = orders_per_s).ok_or(ShopError::Stopped)
+    }
+}
+
+async fn stop_replaced(replaced: Option<Shop>) {
+    if let Some(replaced) = replaced {
+        replaced.stop_because("The system was abandoned, and a new one needed its place.").await;
     }
 }
 

@@ -306,6 +306,10 @@ impl OrderService {
         if request.aim == Some(TargetedFault::Outage) {
             self.health.check_database()?;
         }
+        // The whole class may queue for a ticket.
+        if request.product.is_ticket {
+            return Ok(());
+        }
         self.locks.writers().check_room(&request.product.row.key)
     }
 
@@ -332,7 +336,8 @@ impl OrderService {
 
     async fn advance(self: Arc<Self>, order: u64, pause: Duration) {
         let is_declined = self.progress.take_fault(order, TargetedFault::DeclinePayment);
-        let statuses = if is_declined { &[CANCELLED] } else { &STATUSES[1..] };
+        let end = if self.progress.take_fault(order, TargetedFault::StayPaid) { 2 } else { STATUSES.len() };
+        let statuses = if is_declined { &[CANCELLED] } else { &STATUSES[1..end] };
         for (version, status) in (2..).zip(statuses) {
             sleep(pause).await;
             self.breakpoints.pass(order, Point::BeforeVersion(version)).await;

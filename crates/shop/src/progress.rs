@@ -28,6 +28,8 @@ pub(crate) enum TargetedFault {
     },
     Hold,
     DeclinePayment,
+    /// No fault: the order stays paid, as one does that waits for the warehouse.
+    StayPaid,
     /// The request arrives while the database is cut off.
     Outage,
 }

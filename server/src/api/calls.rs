@@ -40,6 +40,7 @@ pub(super) const ALL: &[&Call] = &[
     &shops::TABLE,
     &shops::EVIDENCE,
     &shops::FEED,
+    &shops::KEEP,
     &shops::STOP,
     &scripts::EXAMPLES,
     &scripts::DATABASES,

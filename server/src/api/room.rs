@@ -18,6 +18,7 @@ use super::calls::{Call, Content, Limit, SuccessResponse};
 use super::feed::socket::{DeliveryOptions, Disconnect, FeedSocket};
 use super::feed::{CLIENT_MESSAGE_BYTES_MAX, permit};
 use crate::class::activity::Activity;
+use crate::class::file::until_stored;
 use crate::class::follow::leads;
 use crate::class::remote::{Presence, RemoteFrame};
 use crate::class::room::origin;
@@ -177,6 +178,7 @@ async fn send_frames(
             remote: teachers.map(|_| state.room.remote.frame()),
         };
         if last.as_ref() != Some(&frame) {
+            until_stored(state).await;
             socket.send_json(&frame).await?;
             last = Some(frame);
             sleep(FRAME_INTERVAL).await;

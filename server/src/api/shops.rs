@@ -18,7 +18,7 @@ use axum::response::{IntoResponse, Response};
 use lab_runner::Priority;
 use model::shop::{
     Action, ActionResult, AnomalyKind, BrokerState, Evidence, Held, MarkedRows, OrderRequest, Patch,
-    RESULTS_KEPT, RowFilter, Settings, Status, TABLE_ROWS_MAX, TRACED_TRIGGERS, Trace, Traffic,
+    RESULTS_KEPT, RowFilter, Settings, Status, TABLE_ROWS_MAX, TRACED_TRIGGERS, Trace, Traffic, TrafficPatch,
 };
 use shop::Shop;
 use text::clip;
@@ -32,7 +32,7 @@ use crate::http::problem::{ApiError, ShopProblem};
 use crate::state::AppState;
 
 pub use self::calls::{ACT, CHANGE, CREATE, EVIDENCE, FEED, ORDER, RESULT, SHOW, STOP, TABLE};
-pub(super) use self::calls::{BROKER, HELD, TRACE};
+pub(super) use self::calls::{BROKER, HELD, KEEP, TRACE};
 pub(super) use self::comparisons::{CANCEL_COMPARISON, COMPARE, COMPARISON};
 pub(super) use self::reads::{CHECK, EXCERPT, READ_ORDER};
 pub(super) use self::scenes::{OPEN_SCENE, SCENE};
@@ -62,7 +62,7 @@ const ANOMALIES: &[&str] = &{
     }
     names
 };
-/// The values of `standby` and of the feed's `traces` and `flow`; the first is the default.
+/// The values of `standby`, of `preview` and of the feed's `traces` and `flow`; the first is the default.
 const FLAG: &[&str] = &["0", "1"];
 
 /// The running shop that the path names.
@@ -110,9 +110,16 @@ async fn create(
     request: Request,
 ) -> Result<Response, ApiError> {
     let is_standby = query.name("standby", FLAG) == "1";
+    let is_preview = query.name("preview", FLAG) == "1";
     query.end()?;
     let settings: Settings = body::read(request, &body::SETTINGS).await?;
     let owner = Owner::of(&state, &shown, &session);
+    let rank = if owner == Owner::Teacher { Priority::First } else { Priority::InTurn };
+    if is_preview {
+        let traffic = TrafficPatch { random_faults: Some(true), ..TrafficPatch::default() };
+        let settings = Settings { protections: settings.protections, traffic, ..Settings::default() };
+        return Ok(created(&state, &session, &state.shops.start_preview(settings, rank).await?));
+    }
     if let Owner::Guest(_) = owner {
         state.owners.check_traffic(
             &state.shops,
@@ -125,7 +132,6 @@ async fn create(
     }
     let place = state.owners.reserve(&state.shops, owner, is_standby)?;
     let takes_over = !is_standby || !state.owners.has_shop(owner);
-    let rank = if owner == Owner::Teacher { Priority::First } else { Priority::InTurn };
     let shops = state.shops.clone();
     // In a task, so that the shop counts for its owner even if the client disconnects.
     let starting =
@@ -137,6 +143,11 @@ async fn create(
     if takes_over {
         take_over(&state, &shown, shop.id());
     }
+    Ok(created(&state, &session, &shop))
+}
+
+/// The response that gives the caller a new shop and its token.
+fn created(state: &AppState, session: &Session, shop: &Shop) -> Response {
     let path = format!("{SHOPS}/{}", shop.id());
     let mut headers = owner_header(true);
     if let Ok(location) = path.as_str().try_into() {
@@ -147,7 +158,27 @@ async fn create(
         share.remember(shop.id(), &token);
     }
     session.give(&mut headers);
-    Ok((StatusCode::CREATED, headers, Json(shop.report())).into_response())
+    (StatusCode::CREATED, headers, Json(shop.report())).into_response()
+}
+
+/// `POST /systems/{id}/keep`.
+async fn keep(
+    State(state): State<AppState>,
+    session: Session,
+    Owned(shop): Owned,
+    shown: HeaderMap,
+) -> Result<Json<Status>, ApiError> {
+    if state.shops.is_preview(shop.id()) {
+        let owner = Owner::of(&state, &shown, &session);
+        if let Some(abandoned) = state.owners.replaceable(&state.shops, owner) {
+            abandoned.stop().await;
+        }
+        let place = state.owners.reserve(&state.shops, owner, true)?;
+        state.shops.keep(shop.id()).await?;
+        place.confirm(shop.id());
+        take_over(&state, &shown, shop.id());
+    }
+    Ok(Json(shop.report()))
 }
 
 /// Shows a shop to those who watch its owner or follow the leader.
@@ -178,6 +209,9 @@ async fn change(
     request: Request,
 ) -> Result<Json<Status>, ApiError> {
     let patch: Patch = body::read(request, &body::PATCH).await?;
+    if patch.traffic.orders_per_s.is_some() && state.shops.is_preview(shop.id()) {
+        return Err(ShopProblem::Limit("A preview has the default traffic; keep it first.".to_owned()).into());
+    }
     if let Some(rate) = patch.traffic.orders_per_s
         && !follow::leads(&state, &shown)
         && rate > shop.report().traffic.orders_per_s

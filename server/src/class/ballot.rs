@@ -1,16 +1,21 @@
 //! Stores the questions of a vote and each participant's answer.
 
+mod saved;
+
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use app::labs::predict::Guess;
+use lab_runner::LabRunner;
 use model::journal::wire::View;
 use model::spec::Spec;
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
-use super::links::LessonQuestion;
+pub(super) use self::saved::SavedBallot;
+use super::links::{LessonQuestion, vote_at};
+use super::vote::picture_of;
 
 /// The maximum number of voters for one question.
 pub(crate) const VOTES_MAX: usize = 2_000;
@@ -24,6 +29,8 @@ const RUNS_MAX: usize = 8;
 pub struct Question {
     /// The question's number, from 1. Each vote names it.
     pub number: u64,
+    /// The address of the lab or of the lesson's part that it is about.
+    link: String,
     /// The spec of the run that is voted on.
     pub spec: Spec,
     /// The diagram type in which to show the run.
@@ -45,15 +52,30 @@ pub struct Question {
 }
 
 impl Question {
-    /// A voter's answer to a yes-or-no question.
-    pub fn vote(&self, voter: &str) -> Option<Guess> {
-        let choice = self.choice(voter).filter(|_| self.lesson.is_none())?;
-        Guess::ALL.get(choice).map(|(guess, ..)| *guess)
+    /// The question at a lab's or a lesson's address, not yet numbered.
+    ///
+    /// # Errors
+    /// A message, if this server cannot play its run.
+    pub(super) fn at(link: &str, lab: &LabRunner) -> Result<Self, String> {
+        let (spec, lesson) = vote_at(link, &lab.catalog(), &lab.lessons())?;
+        Ok(Self {
+            number: 0,
+            link: link.to_owned(),
+            spec,
+            picture: picture_of(link),
+            preview: Arc::default(),
+            frames: Arc::default(),
+            lesson: lesson.map(Arc::new),
+            confirmed: Arc::default(),
+            votes: BTreeMap::new(),
+            runs: Vec::new(),
+            shown_result: None,
+        })
     }
 
-    /// The number of votes for this answer to a yes-or-no question.
-    pub fn count(&self, guess: Guess) -> usize {
-        if self.lesson.is_some() { 0 } else { self.count_choice(choice_of(guess)) }
+    /// Whether both ask the same about the same run.
+    pub(super) fn is_same_as(&self, other: &Self) -> bool {
+        is_same(&self.spec, &other.spec) && self.lesson == other.lesson
     }
 
     /// The index of a voter's answer.
@@ -94,7 +116,7 @@ impl Question {
 
 /// The reason why a vote was rejected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum VoteRejection {
+pub(super) enum VoteRejection {
     /// The question is not the current one.
     Passed,
     /// The run has begun.
@@ -112,33 +134,17 @@ pub struct Ballot {
 }
 
 impl Ballot {
-    /// Makes this run the current question. An open question keeps its votes, and an answered one its result unless `anew`
+    /// Makes this the current question. An open question keeps its votes, and an answered one its result unless `anew`
     /// is set. An open question that has reached [`VOTES_MAX`] starts again.
-    pub fn ask(&self, spec: Spec, picture: View, anew: bool) {
-        self.ask_with(spec, None, picture, anew);
-    }
-
-    /// As [`Self::ask`], with a lesson's question in place of the scenario's.
-    pub(super) fn ask_with(&self, spec: Spec, lesson: Option<LessonQuestion>, picture: View, anew: bool) {
+    pub(super) fn ask(&self, new: Question, anew: bool) {
         let mut questions = self.questions.lock();
-        let is_known =
-            |known: &Question| is_same(&known.spec, &spec) && known.lesson.as_deref() == lesson.as_ref();
-        let known = questions.iter().position(is_known);
-        let known = known.and_then(|index| questions.remove(index)).filter(|known| known.is_open() || !anew);
-        let known = known.filter(|known| !known.is_open() || known.votes() < VOTES_MAX);
-        let known = known.map(|known| Question { picture, ..known });
-        let question = known.unwrap_or_else(|| Question {
-            number: self.asked.fetch_add(1, Ordering::Relaxed) + 1,
-            spec,
-            picture,
-            preview: Arc::default(),
-            frames: Arc::default(),
-            lesson: lesson.map(Arc::new),
-            confirmed: Arc::default(),
-            votes: BTreeMap::new(),
-            runs: Vec::new(),
-            shown_result: None,
-        });
+        let known = questions.iter().position(|known| known.is_same_as(&new));
+        let known = known.and_then(|index| questions.remove(index));
+        let question =
+            match known.filter(|known| if known.is_open() { known.votes() < VOTES_MAX } else { !anew }) {
+                Some(known) => Question { link: new.link, picture: new.picture, ..known },
+                None => Question { number: self.asked.fetch_add(1, Ordering::Relaxed) + 1, ..new },
+            };
         questions.push_back(question);
         if questions.len() > QUESTIONS_MAX {
             questions.pop_front();
@@ -155,15 +161,10 @@ impl Ballot {
         self.questions.lock().iter().rev().skip(1).find(|question| !question.is_open()).cloned()
     }
 
-    /// Records a vote. A voter's later vote replaces the earlier one.
+    /// Records the index of an answer. A voter's later vote replaces the earlier one.
     ///
     /// # Errors
     /// If the vote is rejected.
-    pub fn vote(&self, number: u64, voter: &str, guess: Guess) -> Result<(), VoteRejection> {
-        self.choose(number, voter, choice_of(guess))
-    }
-
-    /// As [`Self::vote`], with the index of an answer.
     pub(super) fn choose(&self, number: u64, voter: &str, choice: usize) -> Result<(), VoteRejection> {
         let mut questions = self.questions.lock();
         let question = questions.back_mut().filter(|question| question.number == number);

@@ -1,216 +1,211 @@
-//! Keeps a shared server's class in the data folder, so that it goes on after a restart.
+//! Keeps the class in the data folder, so that it goes on after a restart.
 //!
-//! It has a file of its own, which earlier releases ignore. The journal's format does not change.
+//! One task writes the file after each change. Responses and frames wait for it, so a screen confirms only what is stored.
+
+mod archive;
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
-use std::sync::atomic::Ordering;
+use std::sync::Arc;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
+use axum::extract::State;
+use axum::response::Response;
+use parking_lot::Mutex;
+use serde::Deserialize;
+use tokio::sync::watch;
+use tokio::task::spawn_blocking;
+use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use super::activity::{Activity, Kind};
-use super::roster::SavedRoom;
-use super::talk::{SavedStop, Stop, involve_guests};
-use super::{clock, vote};
-use crate::http::share::{Keys, Share};
+use super::snapshot::{SavedClass, VERSION};
+use crate::http::share::Share;
 use crate::state::AppState;
 
 const NAME: &str = "class.json";
-/// The format. A change that this release could not read raises it, and converts the earlier one in [`read`].
-const VERSION: u32 = 1;
-/// More than a full room with the longest attempts.
+/// The file of a talk on a server that is not shared. A rehearsal must not replace the class.
+const UNSHARED_NAME: &str = "talk-position.json";
+/// More than a full class with the longest attempts.
 const BYTES_MAX: u64 = 256 * 1024 * 1024;
 /// An older class is over, and so are its guests' cookies.
 const AGE_MAX: Duration = Duration::from_secs(24 * 60 * 60);
-/// The shortest time between two writes. A killed server loses at most the changes of this time.
-const WRITE_INTERVAL: Duration = Duration::from_millis(200);
+/// The pause before a failed write is tried again.
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+/// The longest wait for a write. The class goes on if the disk hangs.
+const WAIT_MAX: Duration = Duration::from_secs(2);
 
 #[derive(Deserialize)]
 struct Header {
     version: u32,
 }
 
-#[derive(Serialize, Deserialize)]
-struct SavedClass {
-    version: u32,
-    keys: Keys,
-    /// The title of the talk, and the number of its current stop.
-    talk: Option<(String, usize)>,
-    /// The title of that stop, which finds it again after the talk was edited. Older files lack it.
-    stop_title: Option<String>,
-    /// The link of a question that the teacher has asked outside the talk's stops. Older files lack it.
-    question: Option<String>,
-    room: SavedRoom,
+/// The last attempt to write the file.
+#[derive(Default)]
+struct Written {
+    /// The number of the class's changes that it included.
+    changes: u64,
+    error: Option<String>,
 }
 
 /// The file of a class.
 pub struct ClassFile {
     path: PathBuf,
     /// The class of the last start, until it is restored.
-    earlier: Option<SavedClass>,
+    earlier: Mutex<Option<SavedClass>>,
+    /// Where the class of the last start is, if this start has ended it.
+    pub(crate) archived: Option<PathBuf>,
+    written: watch::Sender<Written>,
 }
 
 impl ClassFile {
-    /// A new class, which replaces the one in the data folder.
-    pub fn new(data: &Path) -> Self {
-        Self { path: data.join(NAME), earlier: None }
+    fn new(path: PathBuf, earlier: Option<SavedClass>, archived: Option<PathBuf>) -> Self {
+        Self { path, earlier: Mutex::new(earlier), archived, written: watch::Sender::default() }
     }
 
-    /// The class in the data folder, or a new one if there is none of the last day.
+    /// The class in the data folder. With `is_new`, or if that class is older than a day, it is archived instead.
     ///
     /// # Errors
-    /// A sentence, if the file cannot be read.
-    pub fn open(data: &Path) -> Result<Self, String> {
+    /// A sentence, if the file cannot be read or archived.
+    pub fn open(data: &Path, is_new: bool) -> Result<Self, String> {
         let path = data.join(NAME);
-        let earlier = read(&path).map_err(|cause| {
+        if is_new || is_over(&path) {
+            let archived = archive::keep(&path)?;
+            return Ok(Self::new(path, None, archived));
+        }
+        let earlier = read(&path).and_then(|class| match class {
+            Some(class) if !class.has_valid_keys() => {
+                Err("its join code or its teacher's key is damaged".into())
+            }
+            class => Ok(class),
+        });
+        let earlier = earlier.map_err(|cause| {
             format!(
                 "The class in {} cannot be continued: {cause}. Add --new-class to replace it.",
                 path.display()
             )
         })?;
-        Ok(Self { path, earlier })
+        Ok(Self::new(path, earlier, None))
+    }
+
+    /// The position of a talk that is given without `--share`. If that is lost, the talk starts from its beginning.
+    pub(crate) fn of_unshared_talk(data: &Path) -> Self {
+        let path = data.join(UNSHARED_NAME);
+        let earlier = read(&path).ok().flatten().filter(|_| !is_over(&path));
+        Self::new(path, earlier, None)
     }
 
     pub(crate) fn is_continued(&self) -> bool {
-        self.earlier.is_some()
+        self.earlier.lock().is_some()
     }
 
     /// The class's credentials.
     pub fn share(&self, origins: Vec<String>) -> Share {
-        match &self.earlier {
-            Some(earlier) => Share::with_keys(earlier.keys.clone(), origins),
+        match self.earlier.lock().as_ref().and_then(|earlier| earlier.keys.clone()) {
+            Some(keys) => Share::with_keys(keys, origins),
             None => Share::new(origins),
         }
     }
 
-    /// Brings back the guests and, unless the talk is another, its stop. An open question starts without votes.
-    pub fn restore(&mut self, state: &AppState) {
-        let Some(SavedClass { talk, stop_title, question, room, .. }) = self.earlier.take() else { return };
-        state.room.restore(room);
-        let is_same_talk =
-            talk.as_ref().map(|(title, _)| title) == state.talk.as_ref().map(|talk| &talk.title);
-        if let Some((_, number)) = talk.filter(|_| is_same_talk) {
-            let activity = state.room.activity().title;
-            restore_stop(state, SavedStop { number, title: stop_title.as_deref(), activity: &activity });
-        }
-        let activity = state.room.activity();
-        let stop = clock::current_stop(state);
-        let goes_on = match activity.kind {
-            _ if !is_same_talk => false,
-            Kind::Vote => restore_vote(state, question, stop),
-            Kind::Exercise | Kind::Challenge | Kind::Incident => {
-                Activity::task(state, activity.path()).is_some()
-            }
-            Kind::Buy => {
-                // A sale that had begun is gone with its shop, so its stop waits for the countdown again.
-                let at_stop = stop.map(|stop| Activity::of_stop(state, &stop.title, &stop.link));
-                if let Some(sale) = at_stop.filter(|activity| activity.awaits_sale) {
-                    state.room.set_activity(sale);
-                }
-                true
-            }
-            Kind::Wait | Kind::Watch => true,
-        };
-        if !goes_on {
-            state.room.set_activity(Activity::default());
+    /// Brings back the class of the last start.
+    pub(crate) fn restore(&self, state: &AppState) {
+        if let Some(earlier) = self.earlier.lock().take() {
+            earlier.restore(state);
         }
     }
 
-    /// Writes the class now, after each change, and once more when `served` is cancelled.
-    pub(crate) async fn keep_current(self, state: AppState, served: CancellationToken) {
-        let (mut changes, mut has_failed) = (state.room.changes(), false);
+    /// Copies the class to the archive.
+    pub(super) async fn archive(&self) -> Result<(), String> {
+        let path = self.path.clone();
+        spawn_blocking(move || archive::keep(&path).map(drop)).await.map_err(|error| error.to_string())?
+    }
+
+    /// Says why the file is out of date, while it is.
+    pub(super) fn problem(&self) -> Option<String> {
+        let error = self.written.borrow().error.clone()?;
+        Some(format!("The class is not being saved, so a restart would lose its latest changes. {error}."))
+    }
+
+    /// Writes the class now, after each change, and once more when `served` is cancelled. The changes that arrive
+    /// during one write share the next.
+    pub(crate) async fn keep_current(self: Arc<Self>, state: AppState, served: CancellationToken) {
+        let mut changes = state.room.changes();
         loop {
             let is_last = served.is_cancelled();
-            changes.mark_unchanged();
-            let Some(class) = snapshot(&state) else { return };
+            let (count, class) = {
+                let _no_move = state.room.remote.begin_move().await;
+                let count = *changes.borrow_and_update();
+                (count, SavedClass::of(&state))
+            };
             let path = self.path.clone();
-            let written = tokio::task::spawn_blocking(move || write(&path, &class)).await;
+            let written = spawn_blocking(move || write(&path, &serde_json::to_vec(&class)?)).await;
             let error = written.map_err(io::Error::other).flatten().err();
-            if let Some(error) = error.as_ref().filter(|_| !has_failed) {
-                tracing::warn!("the class would not survive a restart: {}: {error}", self.path.display());
+            let error = error.map(|error| format!("{}: {error}", self.path.display()));
+            let has_failed = error.is_some();
+            let before = self.written.send_replace(Written { changes: count, error });
+            if let Some(problem) = self.problem().filter(|_| before.error.is_none()) {
+                tracing::warn!("{problem}");
             }
-            has_failed = error.is_some();
             if is_last {
                 return;
             }
-            let next_change = async {
-                tokio::time::sleep(WRITE_INTERVAL).await;
-                changes.changed().await
-            };
-            served.run_until_cancelled(next_change).await;
+            tokio::select! {
+                _ = changes.changed() => {}
+                () = sleep(RETRY_INTERVAL), if has_failed => {}
+                () = served.cancelled() => {}
+            }
         }
     }
 }
 
-/// Asks the teacher's own question again, or else that of the stop. Returns whether a vote is open.
-fn restore_vote(state: &AppState, question: Option<String>, stop: Option<&Stop>) -> bool {
-    let link = question.as_ref().or(stop.filter(|stop| stop.ask).map(|stop| &stop.link));
-    let is_open = link.is_some_and(|link| vote::put_to_the_room(state, link, true).is_ok());
-    if is_open {
-        state.room.remote.set_question(question);
-    }
-    is_open
+/// Waits until every change so far is stored, or its write has failed.
+pub(crate) async fn until_stored(state: &AppState) {
+    let Some(file) = &state.class_file else { return };
+    let (changes, mut written) = (*state.room.changes().borrow(), file.written.subscribe());
+    let _ = timeout(WAIT_MAX, written.wait_for(|written| written.changes >= changes)).await;
 }
 
-/// Returns to the saved stop. If the talk no longer has it, the next one begins.
-fn restore_stop(state: &AppState, saved: SavedStop<'_>) {
-    let Some(talk) = state.talk.as_deref() else { return };
-    let number = saved.number_in(talk);
-    state.talk_stop.store(number, Ordering::Relaxed);
-    let Some(stop) = clock::current_stop(state) else { return };
-    if saved.title_in(talk).is_some_and(|title| title != stop.title) {
-        state.room.begin_stop(number);
-        involve_guests(state, stop, true);
-    }
-    if number != saved.number {
-        state.room.mark_renumbered();
-    }
+/// Holds a response back until the class that it shows or confirms is stored.
+pub(crate) async fn hold_response(State(state): State<AppState>, response: Response) -> Response {
+    until_stored(&state).await;
+    response
 }
 
-fn snapshot(state: &AppState) -> Option<SavedClass> {
-    Some(SavedClass {
-        version: VERSION,
-        keys: state.share.as_ref()?.keys(),
-        talk: state.talk.as_ref().map(|talk| (talk.title.clone(), state.talk_stop.load(Ordering::Relaxed))),
-        stop_title: clock::current_stop(state).map(|stop| stop.title.clone()),
-        question: state.room.remote.question(),
-        room: state.room.saved(),
-    })
+fn is_over(path: &Path) -> bool {
+    let modified = fs::metadata(path).and_then(|file| file.modified());
+    modified.is_ok_and(|modified| modified.elapsed().is_ok_and(|age| age > AGE_MAX))
 }
 
-fn read(path: &Path) -> Result<Option<SavedClass>, Box<dyn std::error::Error>> {
+/// The file's bytes; none if it does not exist.
+fn read_bytes(path: &Path) -> io::Result<Option<Vec<u8>>> {
     let file = match File::open(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         opened => opened?,
     };
-    if file.metadata()?.modified()?.elapsed().is_ok_and(|age| age > AGE_MAX) {
-        return Ok(None);
-    }
-    let mut json = Vec::new();
-    file.take(BYTES_MAX).read_to_end(&mut json)?;
+    let mut bytes = Vec::new();
+    file.take(BYTES_MAX).read_to_end(&mut bytes)?;
+    Ok(Some(bytes))
+}
+
+fn read(path: &Path) -> Result<Option<SavedClass>, Box<dyn std::error::Error>> {
+    let Some(json) = read_bytes(path)? else { return Ok(None) };
     let Header { version } = serde_json::from_slice(&json)?;
     if version > VERSION {
         return Err("a newer Interleave wrote it".into());
     }
-    let class: SavedClass = serde_json::from_slice(&json)?;
-    if !class.keys.are_valid() {
-        return Err("its join code or its teacher's key is damaged".into());
-    }
-    Ok(Some(class))
+    Ok(Some(serde_json::from_slice(&json)?))
 }
 
-/// Replaces the file in one step. Only its owner can read it, because it has the teacher's key.
-fn write(path: &Path, class: &SavedClass) -> io::Result<()> {
+/// Replaces a file in one step, so that a failure leaves the last good one. Only its owner can read it.
+fn write(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let unfinished = path.with_extension("json.new");
     let mut options = OpenOptions::new();
     options.write(true).create(true).truncate(true);
     #[cfg(unix)]
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-    let mut file = options.open(&unfinished)?;
-    file.write_all(&serde_json::to_vec(class)?)?;
-    file.sync_all()?;
-    fs::rename(unfinished, path)
+    let written = options.open(&unfinished).and_then(|mut file| {
+        file.write_all(bytes)?;
+        file.sync_all()
+    });
+    written.and_then(|()| fs::rename(&unfinished, path)).inspect_err(|_| drop(fs::remove_file(&unfinished)))
 }

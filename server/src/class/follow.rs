@@ -38,7 +38,7 @@ pub struct Lead {
 }
 
 impl Lead {
-    fn get(&self) -> (Option<String>, ViewState) {
+    pub(super) fn get(&self) -> (Option<String>, ViewState) {
         self.current.lock().clone()
     }
 
@@ -81,7 +81,8 @@ pub(crate) fn lead(state: &AppState, headers: &HeaderMap, RunSummary { id, spec,
 
 /// If the caller is the leader, sends following screens to the dashboard of the shop that it started or changed.
 pub(crate) fn lead_to_shop(state: &AppState, headers: &HeaderMap, shop: &str) {
-    if leads(state, headers) && state.lead.get().0.as_deref().and_then(shop_of) != Some(shop) {
+    let is_followed = state.lead.get().0.as_deref().and_then(shop_of) == Some(shop);
+    if leads(state, headers) && !is_followed && !state.shops.is_preview(shop) {
         state.lead.set(format!("{DASHBOARD}?{SHOP}{shop}"), ViewState::default());
     }
 }

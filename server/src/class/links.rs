@@ -2,11 +2,12 @@
 
 use app::labs::recording::question_key;
 use app::labs::state::draft::Draft;
+use app::routes::address::{Pairs, value};
 use axum::extract::Query;
 use axum::http::Uri;
+use model::shop::SHOP_BROKER_PORT;
 use model::shop::incidents::{self, CASE_KEY, Incident, SEED_KEY, Seed};
 use model::shop::scenes::SceneSpec;
-use model::shop::{Protection, Protections, ProtectionsPatch, SHOP_BROKER_PORT, Setting};
 use model::spec::Spec;
 use model::spec::catalog::{Catalog, EngineCard};
 use model::spec::query::workbench_address;
@@ -32,11 +33,15 @@ pub(super) fn path_of(link: &str) -> &str {
     link.split(['?', '#']).next().unwrap_or_default()
 }
 
+/// The decoded pairs of a link's query.
+pub(super) fn query_of(link: &str) -> Pairs {
+    let uri = link.trim().parse::<Uri>().ok();
+    uri.and_then(|uri| Query::try_from_uri(&uri).ok()).map(|Query(pairs)| pairs).unwrap_or_default()
+}
+
 /// The first value of a key in a link's query.
 pub(super) fn query_value(link: &str, key: &str) -> Option<String> {
-    let uri: Uri = link.trim().parse().ok()?;
-    let Query(pairs) = Query::<Vec<(String, String)>>::try_from_uri(&uri).ok()?;
-    pairs.into_iter().find_map(|(name, value)| (name == key).then_some(value))
+    value(&query_of(link), key)
 }
 
 /// A lesson's question, which has several answers.
@@ -95,8 +100,7 @@ pub(super) fn spec_of(link: &str, catalog: &Catalog) -> Result<Spec, String> {
     };
     let uri: Uri = link.trim().parse().map_err(|_| not_a_lab())?;
     let lab = uri.path().strip_prefix(LABS).ok_or_else(not_a_lab)?;
-    let Query(pairs) = Query::<Vec<(String, String)>>::try_from_uri(&uri).map_err(|_| not_a_lab())?;
-    spec_in(lab, pairs, catalog)
+    spec_in(lab, query_of(link), catalog)
 }
 
 /// Builds the spec from a form's fields.
@@ -158,39 +162,18 @@ fn check_incident(name: &str, link: &str) -> Result<(), String> {
     }
 }
 
-/// Checks the scene, the protections, the traffic and the engines in a dashboard's address.
+/// Checks the engines in a dashboard's address. The page itself reports any other wrong value, and goes on.
 fn check_dashboard(link: &str, catalog: &Catalog) -> Result<(), String> {
-    let uri: Uri = link.trim().parse().map_err(|_| "That is not a valid address.".to_owned())?;
-    let Query(pairs) =
-        Query::<Vec<(String, String)>>::try_from_uri(&uri).map_err(|error| error.to_string())?;
-    for (key, value) in &pairs {
-        let wrong = |expected: String| Err(format!("{key} is {value:?}; it must be {expected}."));
-        if let Some(protection) = Protection::named(key) {
-            if ProtectionsPatch::of(protection, value).is_none() {
-                let (off, on) = (Protections::OFF.value(protection), Protections::ON.value(protection));
-                return wrong(format!("a setting of that protection, such as {off} or {on}"));
-            }
-        } else if let Some(setting) = Setting::named(key) {
-            if setting.parse(value).is_none() {
-                return wrong(setting.expected());
-            }
-        } else if key == "scene" {
-            if !value.is_empty() && SceneSpec::named(value).is_none() {
-                return wrong(format!(
-                    "one of {}",
-                    Vec::from_iter(SceneSpec::all().map(|scene| scene.name)).join(", ")
-                ));
-            }
-        } else if ["store", "broker", "locks"].contains(&key.as_str()) {
-            let shop_brokers = catalog.engines_of(SHOP_BROKER_PORT).filter(|_| key == "broker");
-            let cards: Vec<&EngineCard> = catalog.engines_of(key).chain(shop_brokers).collect();
-            let Some(card) = cards.iter().find(|card| card.name == *value) else {
-                let names: Vec<&str> = cards.iter().map(|card| card.name.as_str()).collect();
-                return wrong(format!("one of {}", names.join(", ")));
-            };
-            if !card.available {
-                return Err(card.remedy.clone());
-            }
+    for (key, value) in query_of(link).iter().filter(|(key, _)| app::dashboard::PORTS.contains(&key.as_str()))
+    {
+        let shop_brokers = catalog.engines_of(SHOP_BROKER_PORT).filter(|_| key == "broker");
+        let cards: Vec<&EngineCard> = catalog.engines_of(key).chain(shop_brokers).collect();
+        let Some(card) = cards.iter().find(|card| card.name == *value) else {
+            let names: Vec<&str> = cards.iter().map(|card| card.name.as_str()).collect();
+            return Err(format!("{key} is {value:?}; it must be one of {}.", names.join(", ")));
+        };
+        if !card.available {
+            return Err(card.remedy.clone());
         }
     }
     Ok(())
@@ -198,9 +181,7 @@ fn check_dashboard(link: &str, catalog: &Catalog) -> Result<(), String> {
 
 /// Checks a comparison's address, and that each strategy can run.
 fn check_compared(link: &str, catalog: &Catalog) -> Result<(), String> {
-    let uri: Uri = link.trim().parse().map_err(|_| "That is not a valid address.".to_owned())?;
-    let Query(pairs) =
-        Query::<Vec<(String, String)>>::try_from_uri(&uri).map_err(|error| error.to_string())?;
+    let pairs = query_of(link);
     let value = |key: &str| pairs.iter().find(|(name, _)| name == key).map(|(_, value)| value.as_str());
     let first = || catalog.labs.first().map_or("", |lab| &lab.name);
     let lab = value("lab").unwrap_or_else(first);

@@ -30,6 +30,8 @@ const STYLE: &str = concat!(
     include_str!("../../../style/pages/frame.css"),
     include_str!("plain/style.css"),
     include_str!("plain/desk.css"),
+    include_str!("../../../style/parts/slide.css"),
+    include_str!("plain/slide.css"),
     include_str!("../../../style/parts/step-view.css"),
 );
 const LIVE_SCRIPT: &str = include_str!("plain/live.js");

@@ -78,8 +78,10 @@ async fn room(
                 <button class="button">"Stop all systems and runs, and delete all votes, progress and unpinned runs"</button>
             </form>
         </details>
+        {talk::restart_button(&state).map(|button| view! { <details><summary>"Start the talk again"</summary>{button}</details> })}
         <details>
             <summary>"Start a new class"</summary>
+            <p>"The last five classes stay in the data folder, as "<code>"class-DATE.json"</code>"."</p>
             <form method="post" action="/room/new">
                 <button class="button" data-testid="room-new-class">"Forget all guests, and change the join code"</button>
             </form>
@@ -144,20 +146,19 @@ pub(super) fn join_qr_code(origin: &str, share: &Share, to: &str) -> String {
     drawn.find("<svg").map_or_else(String::new, |start| drawn[start..].to_owned())
 }
 
-/// Forgets the guests, their votes and the talk's stop, and changes the join code.
-async fn begin_class(
-    State(state): State<AppState>,
-    headers: HeaderMap,
-) -> Result<(HeaderMap, Redirect), ApiError> {
-    require_teacher(&state, &headers)?.renew_code();
+/// Archives the class. Then it forgets the guests, their votes and the talk's stop, and changes the join code.
+async fn begin_class(State(state): State<AppState>, headers: HeaderMap) -> Result<Redirect, ApiError> {
+    let share = require_teacher(&state, &headers)?;
+    if let Some(file) = &state.class_file {
+        file.archive().await.map_err(ApiError::NoRoom)?;
+    }
+    share.renew_code();
     state.ballot.clear();
     state.lead.clear();
     state.talk_stop.store(0, Ordering::Relaxed);
     state.room.begin_class();
     state.room.move_projector(PROJECTOR.to_owned());
-    let mut cookie = HeaderMap::new();
-    talk::forget_stop(&mut cookie);
-    Ok((cookie, Redirect::to(ROOM)))
+    Ok(Redirect::to(ROOM))
 }
 
 /// Stops every shop and every run, and deletes the runs that are not pinned.

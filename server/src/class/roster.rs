@@ -196,8 +196,6 @@ struct Room {
     /// The attempt on the projector.
     shown: Option<Arc<Attempt>>,
     timing: Option<Timing>,
-    /// Whether the stop has got another number in a restart, so that the teacher's cookie is outdated.
-    is_renumbered: bool,
     /// The page to which the teacher's desk has last sent the projector, and how often it has done that.
     projector_page: Option<String>,
     projector_moves: u64,
@@ -368,23 +366,20 @@ impl Roster {
         }
     }
 
-    /// Starts the timer of a talk's stop, which counts from 1. The first stop also starts the clock again.
-    pub(crate) fn begin_stop(&self, number: usize) {
+    /// Starts the timer of a talk's stop, and the talk's clock unless that runs.
+    pub(crate) fn begin_stop(&self) {
         self.change(|room| {
             let now = SystemTime::now();
-            room.is_renumbered = false;
-            let earlier = room.timing.filter(|_| number > 1);
             room.timing =
-                Some(Timing { talk_began: earlier.map_or(now, |it| it.talk_began), stop_began: now });
+                Some(Timing { talk_began: room.timing.map_or(now, |it| it.talk_began), stop_began: now });
         });
     }
 
-    pub(crate) fn mark_renumbered(&self) {
-        self.lock().is_renumbered = true;
-    }
-
-    pub(crate) fn is_renumbered(&self) -> bool {
-        self.lock().is_renumbered
+    /// Returns to the time before a talk's first stop.
+    pub(crate) fn begin_talk(&self) {
+        self.change(|room| (room.timing, room.projector_page) = (None, None));
+        self.remote.set_question(None);
+        self.set_activity(Activity::default());
     }
 
     pub(crate) fn timing(&self) -> Option<Timing> {
@@ -401,7 +396,7 @@ impl Roster {
 
     /// Records the page that the projector has opened with its own keys.
     pub(crate) fn set_projector_page(&self, page: String) {
-        self.lock().projector_page = Some(page);
+        self.change(|room| room.projector_page = Some(page));
     }
 
     pub(crate) fn projector_page(&self) -> Option<String> {

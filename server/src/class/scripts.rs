@@ -8,14 +8,17 @@ use axum::http::HeaderMap;
 use serde_json::json;
 
 use super::activity::Kind;
+use super::ballot::Question;
 use super::clock::current_stop;
 use super::follow::leads;
+use super::vote::question_text;
 use crate::state::AppState;
 
 const CONNECTION: &str = include_str!("scripts/connection.js");
 const PRESENTER: &str = concat!(
     include_str!("scripts/connection.js"),
     include_str!("scripts/steps.js"),
+    include_str!("scripts/slide.js"),
     include_str!("scripts/projector.js"),
 );
 pub(super) const DESK: &str = include_str!("scripts/desk.js");
@@ -36,13 +39,20 @@ pub(super) fn for_client(state: &AppState, headers: &HeaderMap) -> Option<ClassS
     if !leads(state, headers) {
         return Some(ClassScripts::new(CONNECTION, String::new()));
     }
+    let (stop, is_voting) = (current_stop(state), state.room.activity().kind == Kind::Vote);
+    let question = match stop.filter(|stop| stop.ask && state.share.is_none()) {
+        Some(stop) => Question::at(&stop.link, &state.lab).ok(),
+        None => state.ballot.question().filter(|_| is_voting),
+    };
     let talk = json!({
         "stop": state.talk_stop.load(Ordering::Relaxed),
         "stops": state.talk.as_ref().map_or(0, |talk| talk.stops.len()),
         "is_interrupted": state.room.remote.question().is_some(),
-        "link": current_stop(state).map(|stop| &stop.link),
-        "owes_result": state.room.activity().kind == Kind::Vote
-            && state.ballot.question().is_some_and(|question| question.votes() > 0 && !question.is_revealed()),
+        "link": stop.map(|stop| &stop.link),
+        "title": stop.map(|stop| &stop.title),
+        "caption": stop.map(|stop| &stop.caption),
+        "question": question.as_ref().map(|question| question_text(question).replace('`', "")),
+        "owes_result": question.is_some_and(|question| question.votes() > 0 && !question.is_revealed()),
     });
     Some(ClassScripts::new(PRESENTER, talk.to_string()))
 }

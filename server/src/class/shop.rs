@@ -33,7 +33,8 @@ pub(super) fn open_stop(state: &AppState, link: &str) {
 
 /// Gives the class the shop of the first console that the teacher opens at a stop.
 pub(crate) async fn connect_console(state: &AppState, headers: &HeaderMap, shop: &Shop) {
-    if !leads(state, headers) || state.owners.is_guests(shop.id()) || shop.scene().is_some() {
+    let is_another = state.owners.is_guests(shop.id()) || state.shops.is_preview(shop.id());
+    if !leads(state, headers) || is_another || shop.scene().is_some() {
         return;
     }
     let Some(start) = state.room.take_awaited_console() else { return };

@@ -37,6 +37,17 @@ const EXAMPLE: [(&str, &str); 4] = [
     ),
     ("\\endif", "Another request may run between any two statements. Your variables do not notice that."),
 ];
+/// The ending of a talk without tasks or votes: each bug, its fix, and how that works.
+const FIXES: [(&str, &str, &str); 4] = [
+    ("Lost update", "Optimistic locking", "Write only if the version is unchanged, or else retry."),
+    ("Late event", "Version check", "Apply a whole state only if its version is higher."),
+    ("Lost event", "Outbox", "Commit the event with the order. A relay publishes it."),
+    ("Duplicate", "Inbox", "Commit the event's ID with its effect. Skip a known ID."),
+];
+const NEXT: [&str; 2] = [
+    "Learn them in an hour: `interleave serve --open`, and press Learn.",
+    "Find the races in your own service: `interleave test --init`.",
+];
 const HOMEWORK: [&str; 3] = [
     "Ask your teacher for Interleave: it is one program, and needs no database. Run `interleave serve --open`, and \
      press Learn for the scenes, incidents and exercises.",
@@ -56,7 +67,7 @@ pub(crate) enum Slide {
 }
 
 impl Slide {
-    const ALL: [Self; 3] = [Self::Syntax, Self::Break, Self::Ending];
+    pub(super) const ALL: [Self; 3] = [Self::Syntax, Self::Break, Self::Ending];
 
     /// The slide at a path.
     pub(super) fn at(path: &str) -> Option<Self> {
@@ -76,7 +87,7 @@ impl Slide {
             Self::Syntax => "How to read a handler",
             Self::Break => "Break",
             Self::Ending if has_results(state) => "Results and homework",
-            Self::Ending => "Go on at home",
+            Self::Ending => "Four bugs, four fixes",
         }
     }
 
@@ -91,15 +102,13 @@ impl Slide {
                 view! { <div class="pause">{timer}<p>"Keep the class's page open. It moves on with the teacher."</p></div> }
                     .into_any()
             }
+            Self::Ending if !has_results(state) => fixes(),
             Self::Ending => {
-                let results = has_results(state).then(|| {
-                    let results = guest.map_or_else(|| class_results(state), |guest| score(state, guest));
-                    view! { <section>{results}</section> }.into_any()
-                });
+                let results = guest.map_or_else(|| class_results(state), |guest| score(state, guest));
                 let homework = HOMEWORK.map(|task| view! { <li>{with_code(task)}</li> }.into_any());
                 view! {
                     <div class="ending">
-                        {results}
+                        <section>{results}</section>
                         <section data-testid="room-homework"><h2>"Homework"</h2><ol>{Vec::from(homework)}</ol></section>
                     </div>
                 }
@@ -126,6 +135,17 @@ async fn show(slide: Slide, state: AppState, layout: Layout, uri: Uri, headers: 
     let navigation = leads(&state, &headers).then(|| talk::navigation(&state, &layout));
     let body = view! { <div class="slide">{slide.render(&state, None)}</div>{navigation} };
     layout.polled(slide.title(&state), POLL_INTERVAL_S, body).into_response()
+}
+
+fn fixes() -> AnyView {
+    let fixes = FIXES
+        .map(|(bug, fix, how)| view! { <li><span>{bug}</span><strong>{fix}</strong>{how}</li> }.into_any());
+    let next = NEXT.map(|step| view! { <p>{with_code(step)}</p> }.into_any());
+    view! {
+        <ol class="fixes" data-testid="room-fixes">{Vec::from(fixes)}</ol>
+        <section data-testid="room-homework">{Vec::from(next)}</section>
+    }
+    .into_any()
 }
 
 fn syntax() -> AnyView {

@@ -1,7 +1,6 @@
 //! Loads a talk, a file of links with notes, and steps through it.
-//!
-//! The current stop is stored in a cookie, so two teachers can be at different stops.
 
+mod check;
 mod file;
 mod saved;
 
@@ -13,23 +12,20 @@ use axum::extract::{Path, RawQuery, State};
 use axum::http::header::REFERER;
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{Html, IntoResponse, Redirect, Response};
-use axum::routing::get;
+use axum::routing::{get, post};
 use leptos::prelude::*;
 use model::journal::wire::ViewState;
-use model::spec::catalog::Catalog;
-use model::teaching::lesson_file::Lessons;
 use serde::Deserialize;
 
 pub(super) use self::saved::SavedStop;
-use super::activity::{Activity, CHALLENGES, EXERCISES};
+use super::activity::Activity;
 use super::follow::leads;
-use super::links::{link_problem, path_of, vote_at};
+use super::links::{path_of, vote_at};
 use super::progress::{PROJECTOR, lead_to_projector};
 use super::room::{ROOM, require_teacher};
 use super::shop;
 use super::vote::{VOTE, lab_address, lead_to_vote, picture_of, put_to_the_room, take_new_result};
 use crate::class::plain::{Alert, Layout, LinkButton, with_code};
-use crate::exercises::Library;
 use crate::http::cookies;
 use crate::http::problem::ApiError;
 use crate::state::AppState;
@@ -38,12 +34,12 @@ use crate::state::AppState;
 pub const STOPS_MAX: usize = 200;
 /// How often the notes page polls, in seconds.
 const POLL_INTERVAL_S: u32 = 2;
-/// The cookie that holds the number of the stop, from 1.
-const STOP_COOKIE: &str = "interleave-talk";
 /// The cookie that records whether the last stop was opened in presentation mode.
 const PRESENTATION_COOKIE: &str = "interleave-talk-presents";
-/// The path of both cookies.
+/// The path of the list of stops, and of that cookie.
 const TALK: &str = "/talk";
+/// Starts the talk again.
+const RESTART: &str = "/talk/restart";
 /// The query of a press on the teacher's desk.
 pub(super) const FROM_DESK: &str = "desk";
 /// The pages that have a presentation mode.
@@ -85,13 +81,16 @@ pub struct Talk {
 }
 
 /// One page of a talk.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Stop {
     /// Its title.
     pub title: String,
     /// The address of a page on this server, such as `/labs/concurrency?strategy=optimistic`.
     pub link: String,
+    /// One sentence, which makes a dashboard's stop a title slide: only the title, this sentence and the flow.
+    #[serde(default)]
+    pub caption: String,
     /// The speaker's notes.
     #[serde(default)]
     pub notes: String,
@@ -101,71 +100,17 @@ pub struct Stop {
     pub ask: bool,
 }
 
-impl Stop {
-    /// The reason why this server cannot run the stop, if there is one.
-    fn problem(&self, catalog: &Catalog, lessons: &Lessons) -> Option<String> {
-        if self.ask { vote_at(&self.link, catalog, lessons).err() } else { link_problem(&self.link, catalog) }
-    }
-}
-
-impl Talk {
-    /// A message for each stop that this server cannot show.
-    pub fn problems(&self, catalog: &Catalog) -> Vec<String> {
-        self.problems_with(catalog, Lessons::built_in())
-    }
-
-    /// As [`Self::problems`], for a server with these lessons.
-    pub(crate) fn problems_with(&self, catalog: &Catalog, lessons: &Lessons) -> Vec<String> {
-        self.report(|stop| {
-            let no_page = || format!("there is no page {:?}.", stop.link);
-            stop.problem(catalog, lessons).or_else(|| (!is_page(&stop.link, catalog)).then(no_page))
-        })
-    }
-
-    /// A message for each stop that links to an unknown exercise.
-    pub(crate) fn missing_exercises(&self, exercises: &Library) -> Vec<String> {
-        self.report(|stop| {
-            let name = path_of(&stop.link).strip_prefix(EXERCISES).filter(|name| !name.is_empty())?;
-            exercises.get(name).is_none().then(|| format!("there is no exercise {name:?}."))
-        })
-    }
-
-    fn report(&self, problem: impl Fn(&Stop) -> Option<String>) -> Vec<String> {
-        let message = |(stop, number): (&Stop, usize)| {
-            let why = problem(stop)?;
-            Some(format!("stop {number} of the talk, {:?}, is not available here: {why}", stop.title))
-        };
-        self.stops.iter().zip(1..).filter_map(message).collect()
-    }
-}
-
-/// Whether a link leads to a page. Runs come and go, and the catalog has no exercises, so neither is checked.
-fn is_page(link: &str, catalog: &Catalog) -> bool {
-    let path = path_of(link);
-    if let Some(name) = path.strip_prefix(CHALLENGES).filter(|name| !name.is_empty()) {
-        return catalog.challenge(name).is_some();
-    }
-    match path.trim_start_matches('/').trim_end_matches('/').split_once('/') {
-        Some(("lessons", name)) => catalog.lessons.iter().any(|lesson| lesson.name == name),
-        Some(("recipes", name)) => app::reference::recipes::content::find(name).is_some(),
-        Some((folder, _)) => {
-            ["labs", "exercises", "incidents", "runs", "api", "room", "talk"].contains(&folder)
-        }
-        None => PAGES.contains(&path.trim_matches('/')),
-    }
-}
-
 /// Returns the routes of the talk's pages.
 pub(super) fn routes() -> Router<AppState> {
     let pages = Router::new().route("/talk", get(list)).route("/talk/notes", get(notes));
-    pages.route("/talk/shown", get(follow_desk)).route("/talk/{to}", get(go))
+    pages.route("/talk/shown", get(follow_desk)).route(RESTART, post(restart)).route("/talk/{to}", get(go))
 }
 
 async fn list(State(state): State<AppState>, layout: Layout, headers: HeaderMap) -> Response {
     let Some(talk) = presenters_talk(&state, &headers) else {
         return no_talk(&state, &headers).into_response();
     };
-    let current = current_stop(&headers);
+    let current = state.talk_stop.load(Ordering::Relaxed);
     let items = talk.stops.iter().zip(1_usize..).map(|(stop, number)| {
         let mark = (number == current).then_some("step");
         view! {
@@ -181,8 +126,10 @@ async fn list(State(state): State<AppState>, layout: Layout, headers: HeaderMap)
             " back to the one before. After a run that the class voted on, " <kbd>"n"</kbd> " first shows who was right."
         </p>
         <div class="actions">
+            {(current > 0).then(|| view! { <a class="button primary" href="/talk/resume" data-testid="talk-resume">{format!("Continue at stop {current}")}</a> })}
             <LinkButton href="/talk/back" label="Back" />
-            <LinkButton href="/talk/next" label="Next" primary=true />
+            <LinkButton href="/talk/next" label="Next" primary={current == 0} />
+            {restart_button(&state)}
             <LinkButton href="/talk/notes" label="Notes for a second screen" />
         </div>
         <ol class="rows">{items.collect_view()}</ol>
@@ -221,8 +168,27 @@ fn current_notes(state: &AppState) -> Option<AnyView> {
     Some((now, next).into_any())
 }
 
-/// Goes to the next stop, the previous one, the current one (`resume`) or one by its number, and keeps presentation
-/// mode. A press on the teacher's desk moves the projector, and returns to the desk.
+/// The button that starts the talk again, once it has begun.
+pub(super) fn restart_button(state: &AppState) -> Option<AnyView> {
+    let form = view! {
+        <form method="post" action=RESTART>
+            <button class="button" data-testid="talk-restart" title="Resets the clock, and forgets the votes">"Start the talk again"</button>
+        </form>
+    };
+    (state.talk_stop.load(Ordering::Relaxed) > 0).then(|| form.into_any())
+}
+
+/// Forgets the clock and the votes, and opens the first stop. The guests keep their work.
+async fn restart(State(state): State<AppState>, headers: HeaderMap) -> Result<Redirect, ApiError> {
+    presenters_talk(&state, &headers).ok_or_else(|| no_talk(&state, &headers))?;
+    state.ballot.clear();
+    state.room.begin_talk();
+    let is_from_desk = headers.get(REFERER).is_some_and(|from| from.as_bytes().ends_with(ROOM.as_bytes()));
+    Ok(Redirect::to(if is_from_desk { "/talk/1?desk" } else { "/talk/1" }))
+}
+
+/// Goes to the next stop, the previous one, the current one (`resume`, or `again` to repeat its vote) or one by its
+/// number, and keeps presentation mode. A press on the teacher's desk moves the projector, and returns to the desk.
 async fn go(
     State(state): State<AppState>,
     layout: Layout,
@@ -257,14 +223,10 @@ async fn go(
     // With an empty response, the browser stays on its page.
     let Some(talk) = presenters_talk(&state, &headers) else { return StatusCode::NO_CONTENT.into_response() };
     let last = talk.stops.len();
-    let ignores_cookie = is_from_desk || state.room.is_renumbered();
-    let current =
-        if ignores_cookie { state.talk_stop.load(Ordering::Relaxed) } else { current_stop(&headers) };
-    // The cookie may come from a longer talk.
-    let current = current.min(last);
+    let current = state.talk_stop.load(Ordering::Relaxed);
     let number = match to.as_str() {
         "next" => current + 1,
-        "resume" => current,
+        "resume" | "again" => current,
         "back" => current.saturating_sub(1),
         number => number.parse().unwrap_or(current).clamp(1, last),
     };
@@ -272,9 +234,10 @@ async fn go(
         return StatusCode::NO_CONTENT.into_response();
     };
     state.talk_stop.store(number, Ordering::Relaxed);
-    state.room.begin_stop(number);
+    if to != "resume" {
+        state.room.begin_stop();
+    }
     state.room.remote.set_question(None);
-    cookies::set(&mut response_headers, STOP_COOKIE, &number.to_string(), TALK);
     let catalog = state.lab.catalog();
     if let Some(why) = stop.problem(&catalog, &state.lab.lessons()) {
         state.room.set_activity(Activity::watch(&stop.title));
@@ -284,8 +247,7 @@ async fn go(
         keep_presenting(&mut response_headers, is_presented);
         return (response_headers, unavailable_page(&state, &layout, stop, &why)).into_response();
     }
-    // Going back shows the earlier votes. Otherwise the vote starts anew.
-    if let Some(page) = state.share.as_ref().and_then(|_| involve_guests(&state, stop, to != "back")) {
+    if let Some(page) = state.share.as_ref().and_then(|_| involve_guests(&state, stop, to == "again")) {
         return open(response_headers, page);
     }
     shop::open_stop(&state, &stop.link);
@@ -297,24 +259,17 @@ async fn go(
     open(response_headers, &if is_presented && !is_from_desk { as_presentation(&link) } else { link })
 }
 
-/// Takes the projector's window to the page that the desk has chosen. Its keys then count from that stop.
+/// Takes the projector's window to the page that the desk has chosen.
 async fn follow_desk(State(state): State<AppState>, headers: HeaderMap) -> Response {
     let Some(page) = state.room.projector_page().filter(|_| leads(&state, &headers)) else {
         return StatusCode::NO_CONTENT.into_response();
     };
     let (is_presented, mut response_headers) = (is_presented(None, &headers), HeaderMap::new());
-    let number = state.talk_stop.load(Ordering::Relaxed);
-    cookies::set(&mut response_headers, STOP_COOKIE, &number.to_string(), TALK);
     keep_presenting(&mut response_headers, is_presented);
     let has_mode = PRESENTABLE_PAGES.iter().any(|prefix| page.starts_with(prefix));
     let page =
         if is_presented && has_mode && !page.contains(PRESENTED) { as_presentation(&page) } else { page };
     (response_headers, Redirect::to(&page)).into_response()
-}
-
-/// Makes the browser that gets this response start from the first stop.
-pub(super) fn forget_stop(response: &mut HeaderMap) {
-    cookies::set(response, STOP_COOKIE, "0", TALK);
 }
 
 fn keep_presenting(response: &mut HeaderMap, is_presented: bool) {
@@ -364,7 +319,7 @@ fn is_presented(query: Option<&str>, headers: &HeaderMap) -> bool {
 pub(super) fn navigation(state: &AppState, layout: &Layout) -> AnyView {
     let buttons = state.talk.is_some().then(|| {
         view! {
-            <div class="actions">
+            <div class="actions talk-navigation">
                 <LinkButton href="/talk/back" label="Back" />
                 <LinkButton href="/talk/next" label="Next" />
             </div>
@@ -397,11 +352,6 @@ fn presenters_talk<'a>(state: &'a AppState, headers: &HeaderMap) -> Option<&'a T
     state.talk.as_deref().filter(|_| leads(state, headers))
 }
 
-/// Returns the number of this browser's current stop, or 0 before the first.
-fn current_stop(headers: &HeaderMap) -> usize {
-    cookies::cookie(headers, STOP_COOKIE).and_then(|number| number.parse().ok()).unwrap_or_default()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -411,17 +361,6 @@ mod tests {
         let html = |text: &str| view! { <Notes text=text.to_owned() /> }.to_html().replace("<!>", "");
         assert!(html("Say `a < b`, then wait.").contains("Say <code>a &lt; b</code>, then wait."));
         assert!(html("One ` alone stays.").contains("One ` alone stays."));
-    }
-
-    #[test]
-    fn unknown_exercise_is_reported() {
-        let talk = r#"{ "title": "T", "stops": [{ "title": "One", "link": "/exercises/inbox#fix" },
-            { "title": "Two", "link": "/exercises/inbx" }] }"#;
-        let problems = Talk::parse(talk).unwrap().missing_exercises(&Library::default());
-        assert!(
-            matches!(&problems[..], [only] if only.starts_with("stop 2") && only.contains("inbx")),
-            "{problems:?}"
-        );
     }
 
     #[test]
@@ -439,9 +378,12 @@ mod tests {
             (r#"{ "title": "T", "stops": [] }"#, "from 1 to 200"),
             (
                 r#"{ "title": "T", "stops": [{ "title": "One", "link": "https://evil.example" }] }"#,
-                "stops[0].link",
+                r#"stop 1, "One": its link"#,
             ),
-            (r#"{ "title": "T", "stops": [{ "title": "One", "link": "//evil.example" }] }"#, "stops[0].link"),
+            (
+                r#"{ "title": "T", "stops": [{ "title": "One", "link": "//evil.example" }] }"#,
+                r#"stop 1, "One": its link"#,
+            ),
             (r#"{ "title": "T", "stops": [{ "title": "One", "lnk": "/" }] }"#, "lnk"),
         ] {
             let error = Talk::parse(text).expect_err(text);

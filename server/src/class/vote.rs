@@ -21,15 +21,16 @@ use uuid::Uuid;
 
 use self::views::Answering;
 pub(super) use self::views::lab_address;
+pub(super) use self::wording::{answer_texts, question as question_text};
 use super::activity::{Activity, Kind};
 use super::ballot::{Question, VoteRejection, choice_of};
 use super::follow::{FOLLOWS, lead};
 use super::judged::judged_entries;
-use super::links::{query_value, vote_at};
+use super::links::query_value;
 use super::room::{ROOM, join_instructions, not_shared, require_teacher};
 use super::roster::guest_id;
 use super::welcome::WELCOME;
-use super::{progress, talk};
+use super::{clock, progress, talk};
 use crate::class::plain::{Alert, Layout, LinkButton};
 use crate::http::cookies;
 use crate::http::problem::ApiError;
@@ -202,8 +203,7 @@ fn is_withheld(state: &AppState, question: &Question) -> bool {
 /// # Errors
 /// A message, if this server cannot play its run.
 pub(super) fn put_to_the_room(state: &AppState, link: &str, anew: bool) -> Result<(), String> {
-    let (spec, lesson) = vote_at(link, &state.lab.catalog(), &state.lab.lessons())?;
-    state.ballot.ask_with(spec, lesson, picture_of(link), anew);
+    state.ballot.ask(Question::at(link, &state.lab)?, anew);
     lead_to_vote(state);
     Ok(())
 }
@@ -413,7 +413,12 @@ async fn ask(
     require_teacher(&state, &headers)?;
     match put_to_the_room(&state, &link, true) {
         Ok(()) => {
-            state.room.remote.set_question(Some(link));
+            // A stop's own question, asked again, does not interrupt the talk.
+            let of_stop = clock::current_stop(&state).filter(|stop| stop.ask);
+            let of_stop = of_stop.and_then(|stop| Question::at(&stop.link, &state.lab).ok());
+            let is_of_stop =
+                of_stop.zip(state.ballot.question()).is_some_and(|(own, asked)| own.is_same_as(&asked));
+            state.room.remote.set_question((!is_of_stop).then_some(link));
             state.room.move_projector(VOTE.to_owned());
             Ok(Redirect::to(VOTE).into_response())
         }

@@ -1,16 +1,21 @@
 //! `interleave doctor`: checks the port, the data folder, the site, the engines, the exercises, the lessons and the talk.
 
+use std::net::SocketAddr;
 use std::path::Path;
 use std::process::Command;
+use std::time::Duration;
 
 use lab_runner::backends::broker::nats::Nats;
 use lab_runner::backends::store::postgres::Database;
-use lab_runner::{Config, LabRunner};
+use lab_runner::{Config, LabRunner, OpenError};
 use model::journal::event::Event;
 use model::spec::catalog::{Catalog, EngineCard};
 use model::spec::schedule::Schedule;
 use model::spec::{Pace, Spec};
 use model::teaching::lesson_file::Lessons;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+use tokio::time::timeout;
 
 use super::arguments::ServeArguments;
 use super::exit::{Exit, Failure};
@@ -18,11 +23,15 @@ use super::folders::{self, Scratch};
 use super::{lessons, listen, say, shop_brokers};
 use crate::class::talk::Talk;
 use crate::exercises::Library;
+use crate::http::share::reached_at;
 use crate::pages::site::Site;
 use crate::support::engines::Engines;
 
 /// Below this, in bytes, the disk may fill up during a long run.
 const DISK_MIN: u64 = 1024 * 1024 * 1024;
+/// The limits of the request that asks the program on a port whether it is Interleave.
+const PROBE_MAX: Duration = Duration::from_secs(3);
+const PROBE_BYTES_MAX: u64 = 16 * 1024;
 
 /// A small test run for each of PostgreSQL, NATS and ZooKeeper.
 const TEST_RUNS: [&str; 3] = [
@@ -36,11 +45,11 @@ const TEST_RUNS: [&str; 3] = [
 pub(super) async fn doctor(arguments: ServeArguments) -> Result<Exit, Failure> {
     let engines = Engines::read(&arguments.engines.engine)?;
     let data = folders::data(arguments.data.clone())?;
+    // Teachers edit and check their talk while its server runs.
+    let accepts_server = arguments.playlist.is_some();
     let mut findings = vec![
-        port(&arguments.listen, arguments.share).await,
-        folders::check_writable(&data)
-            .and_then(|()| LabRunner::check_folder(&data).map_err(Failure::from))
-            .map(|()| format!("journals can be stored in {}", data.display())),
+        port(&arguments.listen, arguments.share, accepts_server).await,
+        folder(&data, accepts_server),
         disk(&data),
         site(arguments.site.as_deref()),
     ];
@@ -72,7 +81,8 @@ pub(super) async fn doctor(arguments: ServeArguments) -> Result<Exit, Failure> {
     }
     if let Some(file) = &arguments.playlist {
         let brokers = shop_brokers::cards(&arguments.engines.engine);
-        findings.extend(talk(file, &engines, &arguments, brokers, library.as_ref(), &offered).await);
+        findings
+            .extend(talk(file, &engines, &arguments, brokers, &library.unwrap_or_default(), &offered).await);
     }
     let mut worst = Exit::Fine;
     for finding in findings {
@@ -89,9 +99,36 @@ pub(super) async fn doctor(arguments: ServeArguments) -> Result<Exit, Failure> {
 
 type Finding = Result<String, Failure>;
 
-async fn port(listen: &str, share: bool) -> Finding {
+async fn port(listen: &str, share: bool, accepts_server: bool) -> Finding {
     let address = listen::address(listen, share)?;
-    listen::bind(address).await.map(|_| format!("{address} is free"))
+    match listen::bind(address).await {
+        Err(_) if accepts_server && is_interleave(address).await => {
+            Ok(format!("Interleave is running on {address}"))
+        }
+        bound => bound.map(|_| format!("{address} is free")),
+    }
+}
+
+async fn is_interleave(address: SocketAddr) -> bool {
+    let (address, mut response) = (reached_at(address), String::new());
+    let ask = async {
+        let mut server = TcpStream::connect(address).await?;
+        server
+            .write_all(format!("GET /api/v1/healthz HTTP/1.0\r\nHost: {address}\r\n\r\n").as_bytes())
+            .await?;
+        server.take(PROBE_BYTES_MAX).read_to_string(&mut response).await
+    };
+    timeout(PROBE_MAX, ask).await.is_ok() && response.ends_with("\r\n\r\nok\n")
+}
+
+fn folder(data: &Path, accepts_server: bool) -> Finding {
+    folders::check_writable(data)?;
+    match LabRunner::check_folder(data) {
+        Err(OpenError::InUse(_)) if accepts_server => {
+            Ok(format!("a running Interleave uses {}", data.display()))
+        }
+        checked => Ok(checked.map(|()| format!("journals can be stored in {}", data.display()))?),
+    }
 }
 
 /// Checks the free disk space with `df`.
@@ -186,20 +223,20 @@ async fn exercises(folder: &Path, engines: &Engines) -> Result<Library, Failure>
     Ok(library)
 }
 
-/// Checks each stop of a talk against the catalog. Without a library, any name may be one of the teacher's exercises.
+/// Checks each stop of a talk.
 async fn talk(
     file: &Path,
     engines: &Engines,
     arguments: &ServeArguments,
     brokers: Vec<EngineCard>,
-    library: Option<&Library>,
+    library: &Library,
     lessons: &Lessons,
 ) -> Vec<Finding> {
     let talk = match Talk::read(file) {
         Ok(talk) => talk,
         Err(sentence) => return vec![Err(Failure::usage(sentence))],
     };
-    let mut problems = match catalog(engines).await {
+    let problems = match catalog(engines).await {
         Ok(mut catalog) => {
             catalog.engines.extend(brokers);
             if super::serve::may_start_postgres(engines, arguments) {
@@ -208,14 +245,11 @@ async fn talk(
                 of_postgres.for_each(|card| card.available = true);
             }
             catalog.lessons = lab_runner::content::lessons::cards(lessons, &catalog);
-            talk.problems_with(&catalog, lessons)
+            talk.problems_with(&catalog, lessons, library)
         }
         // The engine checks have reported this.
         Err(_) => return Vec::new(),
     };
-    if let Some(library) = library {
-        problems.extend(talk.missing_exercises(library));
-    }
     if problems.is_empty() {
         return vec![Ok(format!("every stop of the talk {:?} is available", talk.title))];
     }

@@ -63,8 +63,10 @@ pub(super) async fn serve(arguments: ServeArguments) -> Result<Exit, Failure> {
     if let Some(lessons) = own_lessons {
         lab = lab.with_lessons(lessons);
     }
-    let open_class = || if arguments.new_class { Ok(ClassFile::new(&data)) } else { ClassFile::open(&data) };
-    let class_file = arguments.share.then(open_class).transpose().map_err(Failure::usage)?;
+    let class_file = match (arguments.share, &talk) {
+        (true, _) => Some(ClassFile::open(&data, arguments.new_class).map_err(Failure::usage)?),
+        (false, talk) => talk.as_ref().map(|_| ClassFile::of_unshared_talk(&data)),
+    };
     if has_failed {
         lab.start_postgres().await;
     }
@@ -78,20 +80,21 @@ pub(super) async fn serve(arguments: ServeArguments) -> Result<Exit, Failure> {
         brokers.startup_text(),
         startup_text(&lab.catalog(), &engines, &data, &grading)
     ));
-    let share = class_file.as_ref().map(|file| file.share(arguments.hosts));
+    let share = class_file.as_ref().filter(|_| arguments.share).map(|file| file.share(arguments.hosts));
     if let Some(share) = &share {
         say(&if arguments.solo { solo_link(share, bound) } else { invitation(share, bound) });
     }
-    if !arguments.solo && class_file.as_ref().is_some_and(ClassFile::is_continued) {
+    if arguments.share && !arguments.solo && class_file.as_ref().is_some_and(ClassFile::is_continued) {
         say("  The last class continues, with its code and its guests. Add --new-class for a new one.\n");
+    }
+    if let Some(archived) = class_file.as_ref().and_then(|file| file.archived.as_ref()) {
+        say(&format!("  A new class begins. The last one is kept in {}\n", archived.display()));
     }
     if let Some(talk) = &talk {
         let origin =
             share.as_ref().map_or_else(|| format!("http://{bound}"), |share| share.others_come_to(bound));
         say(&format!("  The talk: {origin}/talk\n"));
-        for problem in
-            [talk.problems_with(&lab.catalog(), &lab.lessons()), talk.missing_exercises(&exercises)].concat()
-        {
+        for problem in talk.problems_with(&lab.catalog(), &lab.lessons(), &exercises) {
             say(&format!("  Warning: {problem}\n"));
         }
     }

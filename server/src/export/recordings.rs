@@ -1,4 +1,4 @@
-//! Records what the pages of a static site play: the tour, the scenes, the lessons' runs, the incidents, and the comparison.
+//! Records what the pages of a static site play: the scenes, the lessons' runs, the incidents, and the comparison.
 
 use std::time::Duration;
 
@@ -30,10 +30,6 @@ pub(super) async fn record_all(
     router: &Router,
     progress: &ProgressBar,
 ) -> Result<(Files, EngineNames), String> {
-    progress.set_message("Recording the tour");
-    if state.samples.tour(&state.lab).await.stops.is_empty() {
-        return Err("The tour was not recorded; the machine may be too busy.".to_owned());
-    }
     progress.set_message("Recording the scenes, lessons and incidents");
     let ((mut files, engines), lessons, incidents) = tokio::try_join!(
         scenes::record_all(state, progress),

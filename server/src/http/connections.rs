@@ -30,7 +30,7 @@ use metered_stream::{MeteredStream, WriteProgress};
 use timed_body::TimedBody;
 
 /// The default of [`ConnectionLimits::connections`].
-pub(crate) const CONNECTIONS_MAX: usize = 256;
+pub(crate) const CONNECTIONS_MAX: usize = 512;
 /// How long a new connection waits for a slot before idle connections are closed; this repeats.
 const SLOT_WAIT: Duration = Duration::from_millis(50);
 /// The minimum age of a connection to close: a new one is about to send a request.

@@ -1,6 +1,7 @@
 //! Gathers the data that a page is rendered with.
 
 use app::labs::panels::explanation::render::html;
+use app::labs::runs::{BEFORE_KEY, RUNS_LISTED};
 use app::labs::state::draft::RUN_KEY;
 use app::routes::address::{listed, value};
 use app::routes::page_data::{COMPARED_MAX, EmbeddedRun, PageData};
@@ -19,8 +20,6 @@ use crate::support::explanation;
 const ENTRIES_IN_PAGE: usize = 200;
 /// For a run with more entries than this, the browser fetches the explanation, so that the page need not wait for it.
 const INLINE_EXPLANATION_ENTRIES_MAX: u64 = 20_000;
-/// The maximum number of pinned runs in the list, and also of recent runs.
-const RUNS_LISTED: usize = 100;
 /// The number of recent runs that are searched for the labs' pictures.
 const RUNS_SEARCHED: usize = 50;
 /// The message for an internal error. It reveals no details.
@@ -35,10 +34,10 @@ pub(super) async fn page_data(
 ) -> PageData {
     let lab = &state.lab;
     let found = match (page, value(query, RUN_KEY)) {
-        (Route::Home | Route::Labs, _) => examples(state).await,
+        (Route::Labs, _) => examples(state).await,
         (Route::Workbench, Some(id)) => run_with_explanation(lab, &id).await,
         (Route::Run, _) => run_with_explanation(lab, name).await,
-        (Route::Runs, _) => latest(lab).await,
+        (Route::Runs, _) => latest(lab, value(query, BEFORE_KEY)).await,
         (Route::Compare, _) => compared_runs(lab, &listed(query, "runs")).await,
         _ => Ok(Vec::new()),
     };
@@ -92,10 +91,13 @@ async fn compared_runs(lab: &LabRunner, ids: &[String]) -> Result<Vec<EmbeddedRu
     Ok(found)
 }
 
-/// Returns the pinned and the recent runs. The list shows only rulings, so the evidence is removed.
-async fn latest(lab: &LabRunner) -> Result<Vec<EmbeddedRun>, Error> {
-    let mut runs = lab.pinned(RUNS_LISTED).await?;
-    runs.extend(lab.runs(None, RUNS_LISTED).await?.into_iter().filter(|run| !run.pinned));
+/// Returns a page of runs, the oldest last. The first page has the pinned ones too. The list shows only rulings, so the
+/// evidence is removed.
+async fn latest(lab: &LabRunner, before: Option<String>) -> Result<Vec<EmbeddedRun>, Error> {
+    let page = lab.runs(before.as_deref(), RUNS_LISTED).await?;
+    let mut runs = if before.is_none() { lab.pinned(RUNS_LISTED).await? } else { Vec::new() };
+    runs.retain(|pinned| page.iter().all(|run| run.id != pinned.id));
+    runs.extend(page);
     for judgement in
         runs.iter_mut().filter_map(|run| run.verdict.as_mut()).flat_map(|verdict| &mut verdict.judgements)
     {

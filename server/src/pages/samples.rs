@@ -1,28 +1,24 @@
-//! Runs each lab's classic failure, the tour and each challenge once, for their pages; these runs are not stored or listed.
+//! Runs each lab's classic failure and each challenge once, for their pages; these runs are not stored or listed.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use lab_runner::LabRunner;
 use model::journal::event::Entry;
-use model::shop::TourRecording;
 use model::spec::catalog::Catalog;
 use model::spec::schedule::Schedule;
 use model::spec::{Pace, Spec};
 use model::teaching::challenge::Challenge;
-use tokio::sync::OnceCell;
 
 use super::incidents::IncidentRuns;
 use super::lesson_comparison::LessonComparison;
 use super::lesson_scenes::LessonScenes;
 
-/// How long the home page waits for the tour's recording. It is then served without it.
-const TOUR_WAIT_MAX: Duration = Duration::from_secs(20);
 /// The time limit of a challenge's rehearsal, with its wait for the others.
 const REHEARSAL_MAX: Duration = Duration::from_secs(20);
 
-/// The real runs that the home page shows.
+/// The real runs that pages show.
 #[derive(Debug, Default)]
 pub struct Samples {
     /// The runs that questions and labs open on.
@@ -30,7 +26,6 @@ pub struct Samples {
     pub(super) ideas: super::recordings::Recorder<app::dashboard::ideas::IdeaRun>,
     /// By scenario.
     journals: Mutex<HashMap<String, Vec<Entry>>>,
-    tour: OnceCell<TourRecording>,
     pub(super) incidents: IncidentRuns,
     pub(super) lesson_scenes: LessonScenes,
     pub(super) lesson_comparison: LessonComparison,
@@ -47,7 +42,7 @@ impl Samples {
                 Ok(entries) => {
                     self.journals.lock().unwrap_or_else(PoisonError::into_inner).insert(scenario, entries);
                 }
-                Err(error) => tracing::warn!(scenario, %error, "the home page has no picture"),
+                Err(error) => tracing::warn!(scenario, %error, "a lab has no picture"),
             }
         }
     }
@@ -73,25 +68,9 @@ impl Samples {
         };
         tokio::time::timeout(REHEARSAL_MAX, rehearse).await.ok().flatten().unwrap_or_default()
     }
-
-    /// Returns the traces of the tour. The first visitor has them recorded, so a server without one does not pay for it.
-    pub(crate) async fn tour(self: &Arc<Self>, lab: &LabRunner) -> TourRecording {
-        let (samples, lab) = (self.clone(), lab.clone());
-        // In a task, so that a visitor who leaves does not leave the recording's shops running.
-        let recording = tokio::spawn(async move {
-            let record = || async {
-                shop::record_tour(lab).await.unwrap_or_else(|error| {
-                    tracing::warn!(%error, "the home page has no tour");
-                    TourRecording::default()
-                })
-            };
-            samples.tour.get_or_init(record).await.clone()
-        });
-        tokio::time::timeout(TOUR_WAIT_MAX, recording).await.ok().and_then(Result::ok).unwrap_or_default()
-    }
 }
 
-/// The specs behind the home page's buttons, at instant pace.
+/// The specs behind the labs' pictures, at instant pace.
 fn examples(catalog: &Catalog) -> Vec<Spec> {
     let first = |lab: &str| catalog.scenarios.iter().find(|card| card.lab == lab);
     let cards = catalog.labs.iter().filter_map(|lab| first(&lab.name));

@@ -19,6 +19,7 @@ async fn class() -> (Server, String, String) {
         link: link.into(),
         notes: "<b>Say</b>".into(),
         ask: false,
+        caption: String::new(),
     };
     let stops = vec![stop("One", "/labs/concurrency"), stop("Two", "/labs/outbox")];
     let talk = Talk { title: "Lost & found".into(), stops };
@@ -180,7 +181,7 @@ fn invalid_talk_error_names_file_and_stop() {
 async fn talk_may_link_to_every_section() {
     let catalog = Server::start().await.get("/api/v1/catalog").await.json();
     let problems = |link: &str| {
-        let stop = Stop { title: "One".into(), link: link.into(), notes: String::new(), ask: false };
+        let stop = Stop { title: "One".into(), link: link.into(), ..Stop::default() };
         Talk { title: "T".into(), stops: vec![stop] }.problems(&catalog).len()
     };
     assert_eq!(

@@ -204,6 +204,7 @@ async fn talk_shows_the_result_before_moving_on() {
         link: link.into(),
         notes: String::new(),
         ask,
+        caption: String::new(),
     };
     let link = LINK.replace("%26", "&").replace("%25", "%");
     let stops = vec![stop("One", &link, true), stop("Two", "/lessons", false)];

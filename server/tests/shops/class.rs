@@ -191,7 +191,7 @@ async fn the_rooms_qr_code_leads_to_buy() {
 async fn the_settings_in_a_talks_dashboard_links_are_checked() {
     let catalog: Catalog = Server::start().await.get("/api/v1/catalog").await.json();
     let problems = |link: &str| {
-        let stop = Stop { title: "Shop".into(), link: link.into(), notes: String::new(), ask: false };
+        let stop = Stop { title: "Shop".into(), link: link.into(), ..Stop::default() };
         Talk { title: "Talk".into(), stops: vec![stop] }.problems(&catalog).concat()
     };
     assert_eq!(problems("/dashboard?stock=row-lock&orders_per_s=0&store=sqlite&sale=1"), "");

@@ -11,6 +11,7 @@ const VALUES_KEY: &str = "values";
 /// The pinned values that differ from the question's, as `KEY:VALUE`. The plain keys belong to the user's own shop.
 const KEEP_KEY: &str = "keep";
 const STORE_KEY: &str = "on";
+pub const KEYS: [&str; 5] = [QUESTION_KEY, VARY_KEY, VALUES_KEY, KEEP_KEY, STORE_KEY];
 /// The databases, with their names on the screen.
 pub const STORES: [(&str, &str); 2] = [("sqlite", "SQLite"), ("postgres", "PostgreSQL")];
 

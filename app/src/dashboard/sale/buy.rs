@@ -3,13 +3,14 @@
 use leptos::prelude::*;
 use leptos::task::spawn_local;
 use model::shop::{CUSTOMER_CHARS_MAX, OrderPlaced, OrderRequest};
+use serde::{Deserialize, Serialize};
 
 use crate::client::shops;
 use crate::dashboard::setup::SHOP_KEY;
 use crate::dashboard::state::{LiveStatus, Phase, Shop, ShopConnection, storage};
 use crate::dashboard::text::{self, NO_SCRIPT, NO_TEACHER};
 use crate::dashboard::{PAGE, banners, sale, session, testids};
-use crate::platform::reactive::{flag, piece_when, text};
+use crate::platform::reactive::{effect, flag, piece_when, text};
 use crate::ui::widgets::Button;
 
 const SHOP: &str = "Shop";
@@ -43,8 +44,9 @@ pub fn page(shop: Shop) -> AnyView {
 }
 
 /// The result of the last order.
-#[derive(Debug, Clone, PartialEq)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 struct Receipt {
+    shop: String,
     /// The flash sale's product and opening time, if the order was for one. Products' names repeat after a reset.
     ticket: Option<(String, u64)>,
     is_placed: bool,
@@ -57,7 +59,15 @@ pub fn form(connection: ShopConnection, status: LiveStatus) -> AnyView {
     let (is_busy, last) = (RwSignal::new(false), RwSignal::new(None::<Receipt>));
     let ticket =
         move || status.sale.with(|sale| sale.as_ref().map(|sale| (sale.product.clone(), sale.opens_at_ms)));
-    let receipt = move || last.get().filter(|receipt| receipt.ticket == ticket());
+    let load =
+        move || last.set(storage::get(storage::RECEIPT).and_then(|json| serde_json::from_str(&json).ok()));
+    effect(load);
+    // Another tab of this browser has bought.
+    effect(move || _ = window_event_listener_untyped("storage", move |_| load()));
+    let is_current = move |receipt: &Receipt| {
+        receipt.ticket == ticket() && Some(&receipt.shop) == connection.id.get().as_ref()
+    };
+    let receipt = move || last.get().filter(is_current);
     // One ticket each, so that the number of orders is the number of people.
     let has_ticket = move || receipt().is_some_and(|receipt| receipt.is_placed && receipt.ticket.is_some());
     let buy = move || {
@@ -72,7 +82,9 @@ pub fn form(connection: ShopConnection, status: LiveStatus) -> AnyView {
                 Ok(placed) => (true, placed_text(&placed, ticket.is_some())),
                 Err(failure) => (false, failure.detail),
             };
-            last.try_set(Some(Receipt { ticket, is_placed, sentence }));
+            let receipt = Receipt { shop: id, ticket, is_placed, sentence };
+            storage::set(storage::RECEIPT, &serde_json::to_string(&receipt).unwrap_or_default());
+            last.try_set(Some(receipt));
             is_busy.try_set(false);
         });
     };

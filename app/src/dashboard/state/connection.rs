@@ -14,7 +14,7 @@ const NOT_SENT: &str = "The shop did not get that press: the connection to it is
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Phase {
     Starting,
-    /// The teacher has no shop to watch yet.
+    /// The teacher has no shop to watch yet, or the home page has left its own.
     Waiting,
     Live,
     Reconnecting,
@@ -132,6 +132,12 @@ impl ShopConnection {
         self.id.set(Some(id));
         self.is_owner.set(is_owner);
         self.phase.change(Phase::Starting);
+    }
+
+    /// Closes the feed, and waits without a shop.
+    pub fn leave(self) {
+        self.generation.update_value(|generation| *generation += 1);
+        self.phase.change(Phase::Waiting);
     }
 
     pub fn wait_for_teacher(self) {

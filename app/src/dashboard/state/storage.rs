@@ -19,6 +19,8 @@ pub const TOUR: &str = "dashboard-tour";
 pub const TOUR_TRAFFIC: &str = "dashboard-tour-traffic";
 /// The customer's nickname.
 pub const NICKNAME: &str = "dashboard-nickname";
+/// The result of the customer's last order.
+pub const RECEIPT: &str = "dashboard-receipt";
 
 fn storage() -> Option<web_sys::Storage> {
     if cfg!(feature = "hydrate") { window().local_storage().ok()? } else { None }

@@ -10,6 +10,7 @@ use model::spec::retry::Retry;
 use model::spec::schedule::Schedule;
 use model::spec::{Engines, FieldError, FieldErrors, InjectedFault, Pace, SEED_DEFAULT, Spec};
 
+use crate::learn::path::PATH_KEY;
 pub use crate::platform::browser::PRESENTED;
 
 /// Keys in the query that belong to the page, not to the spec.
@@ -93,7 +94,8 @@ impl Draft {
     /// Reads a query. An invalid value falls back to its default and is reported.
     pub fn read(lab: &str, pairs: Vec<(String, String)>, catalog: &Catalog) -> (Self, Vec<FieldError>) {
         let pairs = pairs.into_iter().filter(|(key, _)| {
-            !PAGE_KEYS.contains(&key.as_str()) && key != SYMPTOM_KEY && key != SUBJECT_KEY
+            !PAGE_KEYS.contains(&key.as_str())
+                && ![SYMPTOM_KEY, SUBJECT_KEY, PATH_KEY].contains(&key.as_str())
         });
         let mut draft = Self {
             lab: lab.to_owned(),

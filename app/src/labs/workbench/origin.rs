@@ -3,7 +3,7 @@
 use leptos::prelude::*;
 
 use super::state::Workbench;
-use crate::learn::subject::{Page, Subject};
+use crate::learn::subject::{self, Page, Subject};
 use crate::platform::reactive::piece;
 use crate::reference::{recipes, symptoms};
 
@@ -20,7 +20,8 @@ pub fn Origin(workbench: Workbench) -> impl IntoView {
     piece(move || {
         let (symptom, recipe) = names.get()?;
         let recipe = (!recipe.is_empty()).then(|| {
-            view! { <a href=recipes::address(recipe) data-testid="origin-recipe">{crate::reference::recipes::content::TAKE_HOME}</a> }
+            let href = subject::link(Subject::in_address(), Page::Recipe, recipe, recipes::address(recipe));
+            view! { <a href=href data-testid="origin-recipe">{crate::reference::recipes::content::TAKE_HOME}</a> }
         });
         Some(view! {
             <p class="run-origin reference-links">

@@ -1,6 +1,7 @@
 //! Shows the workbench's current run and the actions that can follow it.
 
 use leptos::prelude::*;
+use leptos::task::spawn_local;
 use model::journal::verdict::{Judgement, Ruling, Verdict};
 use model::spec::Spec;
 
@@ -11,6 +12,7 @@ use super::interleavings::InterleavingsPanel;
 use super::sections::Tabs;
 use super::state::Workbench;
 use super::strategy_table::StrategyTable;
+use crate::client::runs;
 use crate::frame::keys::RunKeys;
 use crate::labs::panels::Screen;
 use crate::labs::predict::Answer;
@@ -19,6 +21,7 @@ use crate::labs::state::form::Form;
 use crate::labs::state::replay::Replay;
 use crate::labs::{summary, workbench};
 use crate::learn::challenges::links::invariant_title;
+use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, piece, press, text};
 use crate::testids;
 
@@ -120,10 +123,27 @@ fn Reached(workbench: Workbench) -> impl IntoView {
 #[component]
 fn NextSteps(workbench: Workbench) -> impl IntoView {
     let link = piece(move || {
-        workbench.replay.run.with(|run| run.as_ref().map(|run| format!("/runs/{}", run.id))).map(|href| {
-            view! {
-                <a class="button" href=href data-testid=testids::RUN_LINK>"Share or export this run"</a>
+        let id = workbench.replay.run.with(|run| run.as_ref().map(|run| run.id.clone()))?;
+        let (href, id) = (format!("{}/{id}", crate::labs::runs::PAGE), StoredValue::new(id));
+        // A link that is shared must keep working. If the run cannot be pinned, its page offers that again.
+        let pin = move |then: Option<String>| {
+            spawn_local(async move {
+                let _ = runs::pin(&id.get_value(), true).await;
+                then.inspect(|page| browser::navigate(page));
+            });
+        };
+        let page = href.clone();
+        let open = move |event: web_sys::MouseEvent| {
+            let stays = event.ctrl_key() || event.meta_key() || event.shift_key();
+            if !stays {
+                event.prevent_default();
             }
+            pin((!stays).then(|| page.clone()));
+        };
+        Some(view! {
+            <a class="button" href=href data-testid=testids::RUN_LINK on:click=open on:contextmenu=move |_| pin(None)>
+                "Share or export this run"
+            </a>
         })
     });
     let stop = move || {

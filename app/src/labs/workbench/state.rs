@@ -25,6 +25,7 @@ use crate::labs::state::draft::{
 use crate::labs::state::form::Form;
 use crate::labs::state::manual::ManualMode;
 use crate::labs::state::replay::{Replay, Restart};
+use crate::learn::path;
 use crate::learn::subject::Subject;
 use crate::platform::browser;
 use crate::platform::reactive::effect;
@@ -433,6 +434,7 @@ impl Workbench {
             pairs.extend(
                 Subject::in_address().map(|subject| (SUBJECT_KEY.to_owned(), subject.name.to_owned())),
             );
+            pairs.extend(path::Track::pair());
             pairs
         };
         address::keep_updated(Arc::new(asked), Arc::new(move || replay.told(presenting)));

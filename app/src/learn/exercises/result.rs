@@ -9,11 +9,13 @@ use super::state::Exercise;
 use crate::client::transport::Failure;
 use crate::learn::exercises;
 use crate::learn::path::{Kind, links};
+use crate::learn::subject::{self, Page, Subject};
 use crate::pictures::step_view::{self, Headline, StepView, Trace, plain_wrong_value};
 use crate::pictures::timeline::{Timeline, TimelineView};
 use crate::playground::labels::{self, interleavings};
 use crate::playground::notes;
 use crate::playground::shown::Shown;
+use crate::reference::recipes;
 use crate::ui::units::count;
 
 const RESULT: &str = "Result";
@@ -46,9 +48,12 @@ pub fn Outcome(page: Exercise, about: StoredValue<About>) -> impl IntoView {
         None => banner("none", RESULT, vec![how_it_is_checked(states, database)]),
     };
     let details = move || {
-        let attempt = page.attempt.get()?;
-        let grade = attempt.result.as_ref().ok()?;
-        Some(if grade.solved { answers(page, about, grade) } else { counterexample(grade) })
+        let attempt = page.attempt.get();
+        let grade = attempt.as_ref().and_then(|attempt| attempt.result.as_ref().ok());
+        match grade {
+            Some(grade) if grade.solved => answers(page, about, grade),
+            _ => (page.is_solved.get().then(|| onward(page, about)), grade.map(counterexample)).into_any(),
+        }
     };
     view! {
         <section class="panel sql-result" id=PANEL aria-label=RESULT>
@@ -166,16 +171,28 @@ fn answers(page: Exercise, about: StoredValue<About>, grade: &Grade) -> AnyView 
     });
     let answer = |answer: &TitledSql| view! { <h4>{answer.title.clone()}</h4>{given::code(&answer.sql)} };
     let answers = grade.answers.iter().map(answer).collect_view();
-    let next = links::skip_to(Kind::Exercise, &page.name.get_value(), "exercise-next");
-    let recipe = about.with_value(|about| about.recipe.clone()).map(|recipe| {
-        view! { <a class="button" href=format!("/recipes/{recipe}") data-testid="exercise-recipe">{RECIPE}</a> }
-    });
     view! {
         {caveat}
-        <div class="sql-row">{links::next(Kind::Exercise, &page.name.get_value())}{recipe}{next}</div>
+        {onward(page, about)}
         <div class="sql-block" data-testid="exercise-answers"><h3>"Right answers"</h3>{answers}</div>
     }
     .into_any()
+}
+
+/// The ways on from a solved exercise.
+fn onward(page: Exercise, about: StoredValue<About>) -> AnyView {
+    let name = page.name.get_value();
+    let recipe = about.with_value(|about| about.recipe.clone()).map(|recipe| {
+        let href = subject::link(
+            Subject::of(Page::Exercise, &name),
+            Page::Recipe,
+            &recipe,
+            recipes::address(&recipe),
+        );
+        view! { <a class="button" href=href data-testid="exercise-recipe">{RECIPE}</a> }
+    });
+    let skip = links::skip_to(Kind::Exercise, &name, "exercise-next");
+    view! { <div class="sql-row">{links::next(Kind::Exercise, &name)}{recipe}{skip}</div> }.into_any()
 }
 
 /// Before the first attempt.

@@ -57,7 +57,7 @@ pub fn verdict(page: Investigation, next: fn(&Incident) -> AnyView) -> AnyView {
         Some(Deployment::Graded(choice, attempt)) => {
             let is_finished = page.solution.with(Option::is_some) && !page.asks_scope();
             let onward = is_finished.then(|| next(page.incident));
-            graded(page.incident, choice, &attempt, page.tries.get(), onward)
+            graded(page.incident, choice, &attempt, page.work.with_untracked(|work| work.tries), onward)
         }
     });
     view! { <div id=STATUS aria-live="polite">{status}</div> }.into_any()

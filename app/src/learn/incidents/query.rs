@@ -26,9 +26,6 @@ pub struct Console {
     sql: RwSignal<String>,
     is_running: RwSignal<bool>,
     pub response: RwSignal<Option<Result<QueryResult, Failure>>>,
-    /// The number of graded answers, up to the first right one. An error has no grade.
-    pub tries: RwSignal<u32>,
-    is_answered: RwSignal<bool>,
 }
 
 impl Console {
@@ -38,19 +35,18 @@ impl Console {
             return;
         }
         self.is_running.set(true);
-        let Investigation { incident, index, seed, is_revealed, .. } = self.page;
+        let Investigation { incident, index, seed, .. } = self.page;
         spawn_local(async move {
             let response =
                 incidents::query(incident, index.get_untracked(), seed, purpose, self.sql.get_untracked())
                     .await;
-            if let Ok(QueryResult { grade: Some(grade), .. }) = &response
-                && !self.is_answered.get_untracked()
+            if let Ok(result @ QueryResult { grade: Some(grade), .. }) = &response
+                && self.page.work.with_untracked(|work| work.answer.is_none())
             {
-                self.tries.update(|tries| *tries += 1);
-                if grade.is_right() {
-                    self.is_answered.set(true);
-                    is_revealed.set(true);
-                }
+                self.page.save(|work| {
+                    work.query_tries += 1;
+                    work.answer = grade.is_right().then(|| result.clone());
+                });
             }
             self.response.set(Some(response));
             self.is_running.set(false);
@@ -62,6 +58,7 @@ impl Console {
     }
 
     fn edit(self, sql: String) {
+        self.page.save(|work| work.sql = Some(sql.clone()));
         self.sql.set(sql);
         // An error's place belongs to the text that was sent.
         if untrack(|| self.failure()).is_some() {
@@ -72,13 +69,12 @@ impl Console {
 
 /// Renders the editor. Once a seed's case is solved, the editor also takes the answer to "Who else was hit?".
 pub fn panel(page: Investigation, file: &CaseFile) -> AnyView {
+    let (sql, answer) = page.work.with_untracked(|work| (work.sql.clone(), work.answer.clone()));
     let console = Console {
         page,
-        sql: RwSignal::new(first_query(page.incident.scope, &file.ticket)),
+        sql: RwSignal::new(sql.unwrap_or_else(|| first_query(page.incident.scope, &file.ticket))),
         is_running: RwSignal::new(false),
-        response: RwSignal::new(None),
-        tries: RwSignal::new(0),
-        is_answered: RwSignal::new(false),
+        response: RwSignal::new(answer.map(Ok)),
     };
     let is_asking = Memo::new(move |_| page.asks_scope());
     let head = piece(move || {

@@ -23,8 +23,8 @@ pub fn buttons(page: Investigation, console: Console) -> AnyView {
     let check = Button::new("incident-check", "Check my answer")
         .primary()
         .on_press(move || console.send(Purpose::Answer));
-    let reveal =
-        Button::new("incident-reveal", "Show the answer").on_press(move || page.is_revealed.set(true));
+    let reveal = Button::new("incident-reveal", "Show the answer")
+        .on_press(move || page.save(|work| work.has_given_up = true));
     let again = page.on_next_seed(page.index.get_untracked());
     view! { {check}{reveal}<a class="button" href=again data-testid="incident-again">{PLAY_AGAIN}</a> }
         .into_any()
@@ -33,7 +33,7 @@ pub fn buttons(page: Investigation, console: Console) -> AnyView {
 /// Renders the grade of the last query, with the rows of one healthy order or product that it has named.
 pub fn verdict(page: Investigation, console: Console, tables: Tables) -> AnyView {
     piece(move || {
-        let (grade, tries) = (console.response.get()?.ok()?.grade?, console.tries.get());
+        let (grade, tries) = (console.response.get()?.ok()?.grade?, page.work.with_untracked(|work| work.query_tries));
         let surplus = grade.surplus.as_deref().filter(|_| !grade.is_other_seed);
         let healthy = surplus.and_then(|name| healthy_rows(page.incident, &tables, name));
         let sentence = scope_verdict(page.incident.scope, &grade, tries, healthy.is_some());

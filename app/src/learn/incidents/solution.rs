@@ -12,6 +12,7 @@ use crate::dashboard::damage;
 use crate::dashboard::scene_link::scene_address;
 use crate::dashboard::text::repairs::{FIND, REPAIR};
 use crate::learn::incidents;
+use crate::learn::path;
 use crate::pictures::step_view::with_code;
 use crate::platform::reactive::piece;
 
@@ -45,7 +46,7 @@ fn panels(page: Investigation, solution: Solution) -> AnyView {
         }
     });
     let scene = SceneSpec::named(case.scene).map(|scene| {
-        let href = scene_address(scene, Vec::new());
+        let href = scene_address(scene, Vec::from_iter(path::Track::pair()));
         view! { <a href=href data-testid="incident-scene">{scene_text(scene.title)}</a> }
     });
     view! {

@@ -4,6 +4,7 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 use model::shop::incidents::{Attempt, CASE_KEY, Case, CaseFile, Choice, Incident, SEED_KEY, Seed, Solution};
 
+use super::work::Work;
 use crate::client::incidents;
 use crate::client::transport::Failure;
 use crate::labs::state::draft::encode;
@@ -29,49 +30,73 @@ pub struct Investigation {
     /// The ticket and the rows; `None` while they load.
     pub file: RwSignal<Option<Result<CaseFile, Failure>>>,
     pub latest: RwSignal<Option<Deployment>>,
-    /// The solution stays while the learner tries the other fixes.
-    pub solution: RwSignal<Option<Solution>>,
-    /// The fixes that were graded, up to the one that solved the case.
-    pub tries: RwSignal<u32>,
+    pub work: RwSignal<Work>,
+    pub solution: Memo<Option<Solution>>,
     /// Whether the check and the repair may be shown. They name all victims, which a seed's learner finds first.
-    pub is_revealed: RwSignal<bool>,
+    pub is_revealed: Memo<bool>,
     pub index: RwSignal<usize>,
     /// `None` for the small shop, which is the only one on a static site.
     pub seed: Option<Seed>,
     pub has_server: bool,
-    /// Each fix that was graded, by its name, and whether it helped.
-    grades: RwSignal<Vec<(&'static str, bool)>>,
     query: StoredValue<Pairs>,
 }
 
 impl Investigation {
-    /// Loads a case in the browser. Without an index it draws one, and puts that into the address for a reload.
+    /// Loads a case in the browser. Without an index it takes the stored one or draws one, and puts that into the address for a reload.
     pub fn start(incident: &'static Incident, index: Option<usize>, seed: Option<Seed>) -> Self {
         let has_server = StaticSite::current().is_none();
         let seed = if index.is_none() { seed.or(Some(Seed::FIRST)) } else { seed };
         let seed = seed.filter(|_| has_server);
+        let work = RwSignal::new(Work::default());
         let page = Self {
             incident,
             file: RwSignal::new(None),
             latest: RwSignal::new(None),
-            solution: RwSignal::new(None),
-            tries: RwSignal::new(0),
-            is_revealed: RwSignal::new(seed.is_none()),
+            work,
+            solution: Memo::new(move |_| work.with(|work| work.solution.clone())),
+            is_revealed: Memo::new(move |_| {
+                seed.is_none() || work.with(|it| it.has_given_up || it.answer.is_some())
+            }),
             seed,
             has_server,
             index: RwSignal::new(index.unwrap_or(0)),
-            grades: RwSignal::new(Vec::new()),
             query: StoredValue::new(address::query()),
         };
         effect(move || {
+            let number = seed.map(|seed| seed.to_string());
+            let is_of_page = |(case, seed): &(usize, Option<String>)| {
+                *case < incident.cases.len() && index.is_none_or(|index| index == *case) && *seed == number
+            };
+            let stored = Work::load(incident.name).filter(|work| is_of_page(&work.shop));
+            let fresh = || Work {
+                shop: (index.unwrap_or_else(|| draw_case(incident)), number.clone()),
+                ..Work::default()
+            };
+            page.resume(stored.unwrap_or_else(fresh));
             if index.is_none() {
-                let drawn = draw_case(incident);
-                page.index.set(drawn);
-                browser::replace_address(&[browser::path(), page.query_of(drawn, seed)].concat());
+                browser::replace_address(
+                    &[browser::path(), page.query_of(page.index.get_untracked(), seed)].concat(),
+                );
             }
             page.load();
         });
         page
+    }
+
+    fn resume(self, work: Work) {
+        let choice = |name: &str| self.incident.choices.iter().copied().find(|choice| choice.name == name);
+        let latest = work.latest.clone();
+        self.latest.set(
+            latest.and_then(|(name, attempt)| Some(Deployment::Graded(choice(&name)?, Box::new(attempt)))),
+        );
+        self.index.set(work.shop.0);
+        self.work.set(work);
+    }
+
+    /// Changes the learner's work, and stores it.
+    pub fn save(self, change: impl FnOnce(&mut Work)) {
+        self.work.update(change);
+        self.work.with_untracked(|work| work.save(self.incident.name));
     }
 
     pub fn load(self) {
@@ -108,8 +133,8 @@ impl Investigation {
 
     /// Whether a fix has helped; `None` until it is graded.
     pub fn grade(self, choice: &Choice) -> Option<bool> {
-        self.grades
-            .with(|grades| grades.iter().find(|(name, _)| *name == choice.name).map(|(_, helped)| *helped))
+        self.work
+            .with(|work| work.grades.iter().find(|(name, _)| name == choice.name).map(|(_, helped)| *helped))
     }
 
     /// Has a fix graded, unless one is being graded.
@@ -128,17 +153,18 @@ impl Investigation {
 
     fn record(self, choice: &'static Choice, attempt: Attempt) {
         let has_helped = attempt.solution.is_some();
-        self.grades.update(|grades| {
-            grades.retain(|(name, _)| *name != choice.name);
-            grades.push((choice.name, has_helped));
-        });
-        if self.solution.with_untracked(Option::is_none) {
-            self.tries.update(|tries| *tries += 1);
-            if has_helped {
-                progress::finish_incident(self.incident.name, self.tries.get_untracked());
-                self.solution.set(attempt.solution.clone());
+        self.save(|work| {
+            work.grades.retain(|(name, _)| name != choice.name);
+            work.grades.push((choice.name.to_owned(), has_helped));
+            work.latest = Some((choice.name.to_owned(), attempt.clone()));
+            if work.solution.is_none() {
+                work.tries += 1;
+                work.solution.clone_from(&attempt.solution);
+                if has_helped {
+                    progress::finish_incident(self.incident.name, work.tries);
+                }
             }
-        }
+        });
         self.latest.set(Some(Deployment::Graded(choice, Box::new(attempt))));
     }
 

@@ -12,6 +12,7 @@ use model::shop::scenes::{SceneSpec, SideSpec};
 use super::plan::{RECORDINGS, Recording};
 use crate::client::transport::{Failure, Method, call};
 use crate::labs::state::CatalogHandle;
+use crate::learn::subject::{Page, Subject};
 use crate::platform::embedded;
 use crate::platform::reactive::{effect, piece};
 use crate::ui::switch;
@@ -33,9 +34,12 @@ pub fn show(
             spawn_local(async move { recording.set(Some(fetch(&lesson.get_value()).await)) });
         }
     });
+    let subject = Subject::of(Page::Lesson, &lesson.get_value());
     let content = piece(move || match recording.get() {
         Some(Ok(Recording::Shop(sides))) => untrack(|| shop::show(scene, sides)),
-        Some(Ok(Recording::Runs(sides))) => untrack(|| runs::show(scene, sides, endings.clone(), catalog)),
+        Some(Ok(Recording::Runs(sides))) => {
+            untrack(|| runs::show(scene, sides, endings.clone(), catalog, subject))
+        }
         Some(Err(failure)) => view! {
             <div class="opening-note" role="alert">
                 <p class="fault">"The scene could not be recorded."" "{failure.detail}</p>

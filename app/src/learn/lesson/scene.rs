@@ -11,7 +11,7 @@ use crate::labs::play::workbench_of;
 use crate::labs::recording;
 use crate::labs::state::CatalogHandle;
 use crate::labs::state::draft::START_KEY;
-use crate::learn::subject::{self, Page};
+use crate::learn::subject::{self, Page, Subject};
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, effect, piece, piece_when, press, text};
 use crate::platform::static_site::StaticSite;
@@ -54,8 +54,14 @@ pub(super) fn Scene(
     let (title, about) = (format!("question-{number}"), played(&strategy, &store));
     let missing =
         catalog.with_value(|catalog| catalog.missing_engine(&part.spec).map(|card| card.title.clone()));
-    let lab_address =
-        move |spec: &Spec| subject::from_lesson(&lesson.get_value(), Page::Lab, workbench_of(spec, catalog));
+    let lab_address = move |spec: &Spec| {
+        subject::link(
+            Subject::of(Page::Lesson, &lesson.get_value()),
+            Page::Lab,
+            "",
+            workbench_of(spec, catalog),
+        )
+    };
     let workbench = lab_address(&part.spec);
     let instant = Spec { pace: Pace::Instant, ..part.spec.clone() };
     let has_run = move || quiz.recording.get().is_some_and(|recording| recording.picture.is_some());

@@ -7,10 +7,11 @@ use crate::frame::set_title;
 use crate::learn::lesson::finished_of;
 use crate::learn::path::progress::Progress;
 use crate::learn::path::{LearningPath, Track, content};
-use crate::platform::reactive::text;
+use crate::learn::subject::{Page, Subject};
+use crate::platform::reactive::{Each, text};
 use crate::platform::static_site::StaticSite;
 
-const ESSENTIALS_ABOUT: &str = "Watch the four basic failures, and fix each in a few lines of SQL. Then diagnose \
+pub(crate) const ESSENTIALS_ABOUT: &str = "Watch the four basic failures, and fix each in a few lines of SQL. Then diagnose \
     three incidents from a shop's rows. There is nothing more to install: these exercises use PostgreSQL \
     if you have it, and otherwise the built-in SQLite.";
 /// A static site has no exercises.
@@ -46,6 +47,11 @@ pub(super) fn page(path: LearningPath, progress: Progress) -> AnyView {
     let topics = chapters.filter_map(|(index, chapter)| Topic::at(&path, index, chapter.title, chapter.aim));
     let rows: Vec<AnyView> =
         topics.map(|topic| view! { <li><TopicRow topic progress /></li> }.into_any()).collect();
+    let lab = |chapter: &content::Chapter| {
+        let href = Subject::sharing(Page::Scene, chapter.scene).next()?.address(Page::Lab)?;
+        Some(view! { <a href=href>{chapter.title}</a> })
+    };
+    let labs = content::CHAPTERS.iter().filter_map(lab).each();
     let (ending, duration) = (ending(&path, progress), duration(&path));
     view! {
         <div class="challenges">
@@ -59,6 +65,7 @@ pub(super) fn page(path: LearningPath, progress: Progress) -> AnyView {
                 <ol>{rows}</ol>
             </section>
             {ending}
+            <p class="reference-links" data-testid="essentials-labs">"Change every setting in a lab:"{labs}</p>
             <p class="reference-links">{SHARED}<a href=PAGE data-testid="path-full">{content::FULL}</a></p>
         </div>
     }

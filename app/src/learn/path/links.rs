@@ -12,6 +12,7 @@ use crate::routes::address;
 
 const INCIDENT: &str = "Incident";
 const EXTRA: &str = "Extra";
+const BACK: &str = "Back to the essentials";
 
 const fn label(kind: Kind) -> &'static str {
     match kind {
@@ -23,11 +24,14 @@ const fn label(kind: Kind) -> &'static str {
     }
 }
 
-/// The learner's track if it has this step, or else the full path.
-fn path_with(kind: Kind, name: &str) -> LearningPath {
-    let full: LearningPath = embedded::read().unwrap_or_default();
-    let chosen = Track::current().select(&full);
-    if chosen.find(kind, name).is_some() { chosen } else { full }
+/// The steps of the learner's track.
+fn path() -> LearningPath {
+    Track::current().select(&embedded::read().unwrap_or_default())
+}
+
+/// Whether a learner of the essentials is on a page that is none of their steps.
+fn is_detour(path: &LearningPath, kind: Kind, name: &str) -> bool {
+    Track::current() == Track::Essentials && path.find(kind, name).is_none()
 }
 
 /// Says where on the path a step is.
@@ -44,7 +48,11 @@ fn position(path: &LearningPath, step: &PathStep) -> String {
 
 /// Renders the steps of this page's topic and Skip, and stores that the learner is here.
 pub fn trail(kind: Kind, name: &str) -> Option<AnyView> {
-    let path = path_with(kind, name);
+    let path = path();
+    if is_detour(&path, kind, name) {
+        let back = view! { <a href=Track::Essentials.overview() data-testid="path-back">{BACK}</a> };
+        return Some(view! { <nav class="path-trail" aria-label="Learning path" data-testid="path-trail">{back}</nav> }.into_any());
+    }
     let current = path.find(kind, name)?;
     progress::visit(current);
     // The steps go by their numbers, because "Lesson" and "Exercise" are the links of the subject's strip.
@@ -74,19 +82,20 @@ pub fn trail(kind: Kind, name: &str) -> Option<AnyView> {
 fn onward(path: &LearningPath, kind: Kind, name: &str) -> (String, String) {
     match path.find(kind, name).and_then(|current| path.after(current)) {
         Some(step) => (step.address(), next_text(label(step.kind), &step.title)),
+        None if is_detour(path, kind, name) => (Track::Essentials.overview(), BACK.to_owned()),
         None => (Track::current().address(summary::PAGE), "Next: the summary".to_owned()),
     }
 }
 
 /// Renders the one button that leads on from a step.
 pub fn next(kind: Kind, name: &str) -> AnyView {
-    let (address, text) = onward(&path_with(kind, name), kind, name);
+    let (address, text) = onward(&path(), kind, name);
     view! { <a class="button primary path-next" href=address data-testid="path-next">{text}</a> }.into_any()
 }
 
 /// Renders the quiet link beside Next. It leads to the list if there is nothing to skip.
 pub fn skip_to(kind: Kind, name: &str, testid: &'static str) -> AnyView {
-    let path = path_with(kind, name);
+    let path = path();
     let target = path
         .find(kind, name)
         .and_then(|current| path.skip_target(current).filter(|target| Some(*target) != path.after(current)));
@@ -105,8 +114,9 @@ pub fn is_scene_on_path() -> bool {
 
 /// The address and the text of the link that leads on from a scene; none if the path lacks the scene.
 pub fn after_scene(name: &str) -> Option<(String, String)> {
-    let path = path_with(Kind::Scene, name);
-    path.find(Kind::Scene, name).map(|_| onward(&path, Kind::Scene, name))
+    let path = path();
+    let is_known = path.find(Kind::Scene, name).is_some() || is_detour(&path, Kind::Scene, name);
+    is_known.then(|| onward(&path, Kind::Scene, name))
 }
 
 /// Renders the trail and the introduction of a scene on the path, and stores when the scene is finished.

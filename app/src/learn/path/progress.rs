@@ -1,6 +1,7 @@
 //! Reads and resets this browser's progress on the learning path.
 
 use leptos::prelude::*;
+use model::shop::incidents::INCIDENTS;
 
 use super::{Kind, LearningPath, PathStep, Track};
 use crate::learn::incidents;
@@ -141,6 +142,9 @@ impl Progress {
         browser::save_list(StoredList::Lessons, &[]);
         browser::save_list(StoredList::Solved, &[]);
         browser::save_text(VISITED, "");
+        for incident in &INCIDENTS {
+            browser::save_text(&incidents::solved_key(incident.name), "");
+        }
         self.load();
     }
 

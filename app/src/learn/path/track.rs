@@ -17,20 +17,37 @@ pub(crate) enum Track {
 }
 
 impl Track {
-    /// The track that the page's address names. The browser reads its own address, since a static host ignores a query.
+    /// The track that the page's address names, or else the full one.
     pub fn current() -> Self {
+        Self::in_address().unwrap_or_default()
+    }
+
+    /// The track that the page's address names. The browser reads its own address, since a static host ignores a query.
+    pub fn in_address() -> Option<Self> {
         if cfg!(feature = "hydrate") {
-            return Self::of_address(&browser::address());
+            return Self::named_in(&browser::address());
         }
-        Self::named(address::initial_value(PATH_KEY).as_deref())
+        address::initial_value(PATH_KEY).as_deref().map(Self::named)
     }
 
     pub fn of_address(address: &str) -> Self {
-        Self::named(address.split(['?', '&']).find_map(|pair| pair.strip_prefix(PATH_KEY)?.strip_prefix('=')))
+        Self::named_in(address).unwrap_or_default()
     }
 
-    fn named(name: Option<&str>) -> Self {
-        if name == Some(Self::Essentials.name()) { Self::Essentials } else { Self::Full }
+    fn named_in(address: &str) -> Option<Self> {
+        address
+            .split(['?', '&'])
+            .find_map(|pair| pair.strip_prefix(PATH_KEY)?.strip_prefix('='))
+            .map(Self::named)
+    }
+
+    fn named(name: &str) -> Self {
+        if name == Self::Essentials.name() { Self::Essentials } else { Self::Full }
+    }
+
+    /// The pair that keeps this page's track in an address, if it names one.
+    pub fn pair() -> Option<(String, String)> {
+        Self::in_address().map(|track| (PATH_KEY.to_owned(), track.name().to_owned()))
     }
 
     /// The value of [`PATH_KEY`] in an address.

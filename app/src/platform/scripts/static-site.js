@@ -42,6 +42,10 @@
         const strips = [...document.querySelectorAll("template.other-subject")].map((template) => template.content.firstElementChild);
         const wanted = strips.find((strip) => strip.dataset.subject === new URLSearchParams(location.search).get("subject"));
         if (wanted) document.querySelector(".subject-links").replaceWith(wanted);
+        const path = new URLSearchParams(location.search).get("path");
+        for (const link of path ? document.querySelectorAll("body:has(.recipe) .subject-links a") : []) {
+            link.search += `${link.search && "&"}path=${encodeURIComponent(path)}`;
+        }
     };
 
     const showWantedPage = () => {

@@ -1,20 +1,21 @@
-//! Lists everything that search can find: glossary terms, lessons, scenes, symptoms, recipes, questions of Compare, SQL examples, labs, strategies, settings, challenges and exercises.
+//! Lists everything that search can find: glossary terms, lessons, scenes, symptoms, recipes, questions of Compare, SQL examples, labs, strategies, settings, challenges, exercises and incidents.
 
-use model::shop::incidents;
+use model::shop::incidents::{self, Incident};
 use model::shop::scenes::SceneSpec;
 use model::spec::catalog::{Catalog, ScenarioCard};
 use model::spec::query::encode;
 
 use crate::dashboard::scene_link::scene_address;
+use crate::labs;
 use crate::learn::challenges::links::play_address;
 use crate::learn::path::content::{self, summary as content_summary};
-use crate::learn::path::summary;
-use crate::learn::{incidents as learn_incidents, lessons, outline};
+use crate::learn::path::{Track, summary};
+use crate::learn::{challenges, exercises, incidents as learn_incidents, lesson, lessons, outline};
 use crate::playground::example_link::EXAMPLE;
 use crate::reference::glossary::terms::{self, Term};
 use crate::reference::recipes::content::Recipe;
-use crate::reference::{recipes, search, symptoms};
-use crate::routes::route::SERVICES;
+use crate::reference::{glossary, recipes, search, symptoms};
+use crate::routes::route::{EXERCISES, SERVICES};
 
 /// The kind of an exercise hit.
 const EXERCISE: &str = "Exercise";
@@ -23,7 +24,7 @@ const SQL_EXAMPLE: &str = "SQL example";
 /// The kind of a hit that is another page.
 const PAGE: &str = "Page";
 /// Pages that search finds, with their address, title and description.
-const PAGES: [(&str, &str, &str); 5] = [
+const PAGES: [(&str, &str, &str); 12] = [
     (
         "/dashboard",
         "Dashboard",
@@ -36,6 +37,13 @@ const PAGES: [(&str, &str, &str); 5] = [
     ),
     ("/symptoms", crate::reference::symptoms::content::TITLE, crate::reference::symptoms::content::ABOUT),
     ("/recipes", crate::reference::recipes::content::TITLE, crate::reference::recipes::content::ABOUT),
+    (lessons::PAGE, lesson::TITLE, lessons::ABOUT),
+    (labs::PAGE, labs::TITLE, labs::ABOUT),
+    (labs::runs::PAGE, labs::runs::TITLE, labs::runs::ABOUT),
+    (challenges::links::PAGE, challenges::TITLE, challenges::ABOUT),
+    (EXERCISES, exercises::TITLE, exercises::INTRODUCTION),
+    (incidents::PAGE, learn_incidents::TITLE, learn_incidents::ABOUT),
+    (glossary::PAGE, terms::TITLE, "The terms of the field, each with its meaning."),
     ("/api/docs", "HTTP API", "Every route, with its OpenAPI description, for curl, k6 and Playwright."),
 ];
 /// Other words under which search finds the page.
@@ -132,7 +140,20 @@ pub fn documents(catalog: &Catalog) -> Vec<Document> {
     all.extend(PAGES.map(|(address, title, summary)| document(PAGE, title, summary, address.into())));
     all.push(services());
     all.extend(scenes());
-    all.push(document(PAGE, learn_incidents::TITLE, learn_incidents::ABOUT, incidents::PAGE.into()));
+    let incident = |it: &Incident| document("Incident", it.title, it.about, it.address());
+    all.extend(incidents::INCIDENTS.iter().map(incident));
+    all.push(document(
+        PAGE,
+        content::ESSENTIALS,
+        lessons::essentials::ESSENTIALS_ABOUT,
+        Track::Essentials.overview(),
+    ));
+    all.extend(
+        catalog
+            .labs
+            .iter()
+            .map(|lab| document("Lab", &lab.title, &lab.idea, format!("{}/{}", labs::PAGE, lab.name))),
+    );
     all.push(Document {
         names: content_summary::ALSO.map(str::to_owned).to_vec(),
         ..document(PAGE, content_summary::TITLE, content_summary::ABOUT, summary::PAGE.into())
@@ -172,15 +193,14 @@ pub(super) fn exercises() -> impl Iterator<Item = Document> {
     })
 }
 
-/// The scenes that teach an idea in place of a lesson.
 fn scenes() -> impl Iterator<Item = Document> {
-    content::SCENES.into_iter().filter_map(|(name, idea)| {
-        let scene = SceneSpec::named(name)?;
-        Some(Document {
-            names: synonyms(|term| term.scene() == Some(name)),
-            body: idea.to_owned(),
+    SceneSpec::all().map(|scene| {
+        let idea = content::SCENES.into_iter().find(|(name, _)| *name == scene.name);
+        Document {
+            names: synonyms(|term| term.scene() == Some(scene.name)),
+            body: idea.map(|(_, idea)| idea.to_owned()).unwrap_or_default(),
             ..document(content::SCENE, scene.title, scene.about, scene_address(scene, Vec::new()))
-        })
+        }
     })
 }
 

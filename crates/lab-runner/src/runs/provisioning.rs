@@ -330,7 +330,7 @@ pub(super) fn lock_folder(folder: &Path) -> Result<std::fs::File, OpenError> {
     let file = std::fs::File::create(folder.join(LOCK_FILE)).map_err(|error| unusable(folder, &error))?;
     match file.try_lock() {
         Ok(()) => Ok(file),
-        Err(std::fs::TryLockError::WouldBlock) => Err(OpenError::Data(format!(
+        Err(std::fs::TryLockError::WouldBlock) => Err(OpenError::InUse(format!(
             "The data folder {} is used by another Interleave; stop that one or choose another folder with --data.",
             folder.display()
         ))),

@@ -9,7 +9,7 @@ use crate::harness::{Folder, open_lab, postgres_url, spec};
 async fn refused(config: Config) -> String {
     match LabRunner::open(config).await {
         Ok(_) => panic!("the lab opened"),
-        Err(OpenError::Data(sentence) | OpenError::Engine(sentence)) => sentence,
+        Err(OpenError::Data(sentence) | OpenError::InUse(sentence) | OpenError::Engine(sentence)) => sentence,
     }
 }
 

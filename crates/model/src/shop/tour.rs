@@ -1,9 +1,7 @@
-//! Defines the stops of the tour, which the dashboard plays live and the home page plays from a recording.
-
-use serde::{Deserialize, Serialize};
+//! Defines the stops of the tour.
 
 use super::scenes::SceneSpec;
-use super::{Action, Protections, Trace};
+use super::{Action, Protections};
 
 /// One press of the tour.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -29,11 +27,4 @@ impl TourStop {
         }
         stops
     }
-}
-
-/// The traces of each stop of the tour, as they were at its end.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TourRecording {
-    /// One list of traces for each stop.
-    pub stops: Vec<Vec<Trace>>,
 }

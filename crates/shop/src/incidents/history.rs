@@ -28,7 +28,8 @@ pub(super) async fn place(shop: &Shop, case: &Case, plan: &Plan) -> Result<(), S
             }
             (PurchaseKind::Struck, fault) => request.aim = aim_of(fault),
             (PurchaseKind::Declined, _) => parts.orders().decline_with_saga(&mut request),
-            _ => {}
+            (PurchaseKind::Waiting, _) => request.aim = Some(TargetedFault::StayPaid),
+            (PurchaseKind::Shipped, _) => {}
         }
         parts.intake().place(request).await?;
     }
@@ -68,7 +69,8 @@ pub(crate) fn is_as_planned(incident: &Incident, plan: &Plan, tables: &Tables) -
             // A view that fell back to the first version would contradict the ticket.
             PurchaseKind::Struck => !(incident.is_healthy)(&outcome) && outcome.shown != status(1),
             PurchaseKind::Declined => outcome.shown == CANCELLED && outcome.parcels == 0,
-            _ => (incident.is_healthy)(&outcome),
+            PurchaseKind::Waiting => outcome.shown == status(2) && outcome.parcels == 0,
+            PurchaseKind::Shipped => (incident.is_healthy)(&outcome),
         }
     })
 }

@@ -21,6 +21,9 @@ pub(crate) use stock::{Overlap, Write};
 
 /// The retries after a fenced write, a lease that was not granted, or an error of the database.
 const RETRY: Retry = Retry { policy: Policy::ExponentialJitter, attempts_max: 12, base_ms: 5 };
+/// The attempts of an order for a ticket. Each conflict means that another ticket was sold, so a buyer gets one or
+/// "sold out" long before.
+const TICKET_ATTEMPTS_MAX: u64 = 1_000;
 /// The longest wait before a retry.
 const RETRY_WAIT_MAX: Duration = Duration::from_millis(200);
 
@@ -157,6 +160,11 @@ impl<'a> Placement<'a> {
                 Retry { policy: backoff.into(), attempts_max: attempts, base_ms: backoff_ms }
             }
             _ => RETRY,
+        };
+        let retry = if self.request.product.is_ticket {
+            Retry { attempts_max: TICKET_ATTEMPTS_MAX, ..retry }
+        } else {
+            retry
         };
         let Some(wait_us) = retry.wait_us(self.attempt, &self.service.dice, &name) else { return false };
         let wait = Duration::from_micros(wait_us).min(RETRY_WAIT_MAX);

@@ -51,12 +51,20 @@ pub const CREATE: Call = Call {
     text: "Every field is optional, and an empty body counts as {}: all protections on, 20 orders a second, SQLite and the \
            embedded broker. The caller gets the owner's token; only a shared server asks for it. A system does not outlive \
            its server.",
-    query: &[Parameter {
-        name: "standby",
-        text: "With 1, the system leaves the teacher's watchers where they are until it gets a trigger or plays a scene. At \
+    query: &[
+        Parameter {
+            name: "standby",
+            text: "With 1, the system leaves the teacher's watchers where they are until it gets a trigger or plays a scene. At \
                a guest's limit, it replaces that guest's standby system that has been unwatched for the longest.",
-        takes: ParameterType::Name(FLAG),
-    }],
+            takes: ParameterType::Name(FLAG),
+        },
+        Parameter {
+            name: "preview",
+            text: "With 1, the system is the home page's: it has the default engines and traffic with random faults, counts for \
+               no owner, and stops 5 s after its last watcher or request, unless it is kept.",
+            takes: ParameterType::Name(FLAG),
+        },
+    ],
     body: Some(json("SystemSettings", Some(examples::SETTINGS))),
     answers: &[SuccessResponse {
         status: 201,
@@ -80,6 +88,11 @@ pub const CREATE: Call = Call {
             name: "systems",
             max: SHOPS_MAX as u64,
             text: "One place is reserved for the teacher. More are refused: system-limit.",
+        },
+        Limit {
+            name: "previews",
+            max: shop::PREVIEWS_MAX as u64,
+            text: "They take none of the systems' places.",
         },
         Limit {
             name: "systems of one guest",
@@ -449,6 +462,21 @@ pub const FEED: Call = Call {
         },
     ],
     handler: || get(feed::open),
+};
+
+/// `POST /systems/{id}/keep`.
+pub(crate) const KEEP: Call = Call {
+    id: "keepSystem",
+    method: Method::POST,
+    path: "/api/v1/systems/{id}/keep",
+    summary: "Turn a preview into the caller's own system",
+    text: "Any other system stays as it is.",
+    query: &[],
+    body: None,
+    answers: &[ok("The system runs on.", STATUS)],
+    refusals: &["no-such-system", "not-yours", "system-limit"],
+    limits: &[],
+    handler: || post(super::keep),
 };
 
 /// `DELETE /systems/{id}`.

@@ -6,6 +6,7 @@
   // The time to read an alert that the page was loaded with.
   const READING_MS = 5_000;
   const seconds = document.currentScript.dataset.seconds;
+  if (new URLSearchParams(location.search).has("follow")) document.documentElement.dataset.slide = "";
   let leftAt = 0;
   let alertedAt = 0;
   addEventListener("beforeunload", () => (leftAt = Date.now()));

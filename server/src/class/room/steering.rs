@@ -26,8 +26,7 @@ pub(super) fn bar(state: &AppState) -> AnyView {
     let projector = match (state.room.projector_page(), state.talk_stop.load(Ordering::Relaxed)) {
         (Some(_), _) => "/talk/shown".to_owned(),
         (None, 0) => PROJECTOR.to_owned(),
-        // A restart keeps the stop, but not the projector's page.
-        (None, stop) => format!("/talk/{stop}"),
+        (None, _) => "/talk/resume".to_owned(),
     };
     view! {
         <div class="steering panel">
@@ -37,6 +36,7 @@ pub(super) fn bar(state: &AppState) -> AnyView {
             <span role="status" data-scripted data-testid="room-projector-status"></span>
             <a id="projector" class="button" href=projector target="projector" data-testid="room-projector">"Projector"</a>
             {clock::clock(state)}
+            <p role="status" class="unsaved" data-testid="room-unsaved">{state.class_file.as_ref().and_then(|file| file.problem())}</p>
         </div>
     }
     .into_any()
@@ -67,6 +67,8 @@ pub(super) fn current(state: &AppState) -> AnyView {
         (None, _) => ("Your class".to_owned(), BEGIN),
     };
     let next = talk.and_then(|talk| talk.stops.get(number)).map(|stop| format!("Next: {}", stop.title));
+    let again = (number > 0)
+        .then(|| view! { <a class="button" href="/talk/again?desk" data-testid="room-again">"Run this stop again"</a> });
     let start = run_button(state).or_else(|| countdown_button(state));
     view! {
         <section class="stop panel" aria-label="Current stop" tabindex="0">
@@ -74,7 +76,7 @@ pub(super) fn current(state: &AppState) -> AnyView {
             <div class="on-projector" data-scripted><small></small><p data-testid="room-sentence"></p></div>
             <div class="actions"><div class="remote-controls" data-scripted></div>{start}</div>
             <div class="notes">{with_code(notes)}</div>
-            <p class="up-next">{next}</p>
+            <div class="up-next"><p>{next}</p>{again}</div>
         </section>
     }
     .into_any()

@@ -16,6 +16,8 @@ pub(crate) struct SavedRoom {
     attempts_made: u64,
     activity: Activity,
     timing: Option<Timing>,
+    /// The attempt on the projector.
+    shown: Option<Attempt>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -75,14 +77,17 @@ impl Roster {
             attempts_made: room.attempts_made,
             activity: room.activity.clone(),
             timing: room.timing,
+            shown: room.shown.as_deref().cloned(),
         }
     }
 
-    pub(crate) fn restore(&self, SavedRoom { guests, joined, attempts_made, activity, timing }: SavedRoom) {
+    pub(crate) fn restore(&self, saved: SavedRoom) {
+        let SavedRoom { guests, joined, attempts_made, activity, timing, shown } = saved;
+        let shown = shown.map(Arc::new);
         let guests = guests.into_iter().filter_map(|guest| guest.restored(Instant::now()));
         let guests = guests.take(GUESTS_MAX).collect();
         self.change(|room| {
-            *room = Room { guests, joined, attempts_made, activity, timing, ..Room::default() }
+            *room = Room { guests, joined, attempts_made, activity, timing, shown, ..Room::default() }
         });
     }
 }

@@ -8,6 +8,7 @@
   // The time to read about a failed press while the server is reachable.
   const READING_MS = 6000;
   const LOST = "The connection to the server is lost. Reconnecting…";
+  const NEW_SHOP = "The server has restarted, so the shop has started anew.";
   const NOT_SENT = "Your press was not sent.";
   const NOT_CONFIRMED = "The server has not confirmed your press.";
 
@@ -38,6 +39,7 @@
     const isWithClass = document.documentElement.dataset.talkStop || new URLSearchParams(location.search).has("buy");
     if (!isWithClass || !document.querySelector("[data-testid=dashboard][data-phase=gone]")) return;
     wasLost = false;
+    history.replaceState({ hasRestarted: true }, "");
     location.reload();
   };
 
@@ -110,6 +112,10 @@
 
   window.classServer = { send, submit, notify, readPage, canSend };
   addEventListener("DOMContentLoaded", () => {
+    if (history.state?.hasRestarted) {
+      notify(NEW_SHOP);
+      history.replaceState(null, "");
+    }
     render();
     document.body.append(banner);
     setInterval(probeIfVisible, PROBE_INTERVAL_MS);

@@ -1,37 +1,18 @@
 // Makes one of the teacher's windows the projector: it takes the steps of a clicker and of the desk, and reports to the desk.
 addEventListener("DOMContentLoaded", () => {
-  // The teacher's pages that are never on the projector.
-  const DESK = /^\/room$|^\/room\/(attempts|ask|clear|new|sale)|^\/talk\/notes$|^\/follow$/;
-  const CLASS_PAGES = /^\/(room\/|talk|vote)/;
   const REPORT_INTERVAL_MS = 150;
   const HEARTBEAT_MS = 1000;
   const REPORT_TIMEOUT_MS = 3000;
   // A page that is being left ignores presses, but only for this long, in case it stays.
   const LEAVING_MS = 5000;
   const WINDOW_KEY = "class-window";
-  const query = new URLSearchParams(location.search);
-  if (DESK.test(location.pathname) || query.has("follow") || query.has("buy")) return;
+  if (!window.slide) return;
 
   const { classServer: server, projectorPage: page } = window;
-  const { talk, stopAddress } = page;
+  const { talk } = page;
+  const { isDedicated, isInTalk, create } = window.slide;
   const root = document.documentElement;
   const isShared = "shared" in root.dataset;
-  // A window without an opener loses its name, so the desk passes that in the address.
-  if (location.hash === "#projector") {
-    window.name = "projector";
-    history.replaceState(null, "", location.pathname + location.search);
-  }
-  const isDedicated = window.name === "projector";
-  const isAtStop = location.pathname === stopAddress.pathname && query.get("scene") === stopAddress.searchParams.get("scene");
-  const isInTalk = talk.stops > 0 && (isAtStop || CLASS_PAGES.test(location.pathname) || (talk.stop > 0 && query.has("present")));
-  const create = (tag, properties) => Object.assign(document.createElement(tag), properties);
-
-  if (isInTalk && talk.stop > 0) {
-    root.dataset.talkStop = talk.stop;
-    const count = create("aside", { className: "talk-position", ariaLabel: "Talk", textContent: `Stop ${talk.stop} of ${talk.stops}` });
-    count.dataset.testid = "talk-position";
-    document.body.append(count);
-  }
 
   let leftAt = 0;
   const isLeaving = () => Date.now() - leftAt < LEAVING_MS;

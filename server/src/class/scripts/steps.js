@@ -8,7 +8,7 @@
   const TURN_MS_MAX = 5000;
   const CONTROLS = /^(deliver-\d|race-step-\d|scene-switch-\d|sale-(explain|simulate|protect))$/;
   // The first of these that the page has is its sentence.
-  const SENTENCES = [".dash-headline", ".dash-audit-verdict", ".shop-sentence", ".came-out strong", ".wall .headline", ".wall .question", "h1"];
+  const SENTENCES = [".compare-conclusion b", ".opening-verdict", ".dash-headline", ".dash-audit-verdict", ".shop-sentence", ".came-out strong", ".wall .headline", ".wall .question", "h1"];
 
   const talk = JSON.parse(document.currentScript.dataset.talk);
   const stopAddress = new URL(talk.link ?? "/talk", location.origin);
@@ -20,7 +20,9 @@
   const clickStep = (button, label = textOf(button)) => ({ label, take: () => button.click() });
   const keyStep = (key, label) => ({ label, take: () => document.body.dispatchEvent(new KeyboardEvent("keydown", { key, bubbles: true })) });
   const moveStep = (to, label) => ({ label, take: () => dispatchEvent(new Event(`talk-${to}`)) });
-  const resumeStop = talk.is_interrupted && talk.stop > 0 ? moveStep("resume", `Back to stop ${talk.stop}`) : null;
+  // The list of stops is where a teacher arrives after a restart.
+  const isAway = talk.is_interrupted || location.pathname === "/talk";
+  const resumeStop = isAway && talk.stop > 0 ? moveStep("resume", `Back to stop ${talk.stop}`) : null;
   const nextStop = resumeStop ?? moveStep("next", talk.stop < talk.stops ? "Next stop" : "None left");
   const previousStop = resumeStop ?? moveStep("back", "Back");
 
@@ -78,15 +80,33 @@
     return off ? onceStep(off, `Switch on ${textOf(off)}`) : nextStop;
   };
 
+  const compareStep = () => {
+    if (byId("comparison-conclusion").ariaBusy === "true") return null;
+    return isUnused(byId("comparison-measure")) ? onceStep(byId("comparison-measure"), "Measure") : nextStop;
+  };
+
+  // A lesson's scene plays as it is, and then with each other setting.
+  const lessonStep = (scene) => {
+    if (!document.body.dataset.hydrated || scene.querySelector(".opening-note[role=status]")) return null;
+    const sides = [...scene.querySelectorAll("[data-testid=scene-switch] button")];
+    for (const side of sides) if (side.ariaPressed === "true") pressed.add(side.dataset.testid);
+    const button = [byId("scene-trigger"), ...sides].find(isUnused);
+    return button ? onceStep(button, textOf(button)) : nextStop;
+  };
+
   const next = () => {
+    if (byId("lesson-scene")) return lessonStep(byId("lesson-scene"));
     const dashboard = byId("dashboard")?.dataset;
     if (dashboard) {
       if (dashboard.phase === "gone") return nextStop;
       if (dashboard.phase !== "live") return null;
       if (dashboard.scene) return sceneStep(dashboard);
+      if (byId("comparison-measure")) return compareStep();
       return find(".shows-sale") && byId("sale-start") ? saleStep(byId("sale").dataset) : consoleStep();
     }
     if (find(".wall[data-open] #run")) return clickStep(find("#run"), "Close the vote, and run it");
+    // A restart has interrupted the vote's run.
+    if (find(".wall #run")) return clickStep(find("#run"));
     if (byId("vote-run") || (talk.owes_result && find("[data-run-state]"))) return { ...nextStop, label: "Show who was right" };
     const isUnplayed = find("[data-run-state]") && !/[?&](start|runs?)=/.test(location.search) && !location.pathname.startsWith("/runs/");
     return isUnplayed && isUnused(byId("run")) ? onceStep(byId("run"), "Run") : nextStop;
@@ -134,6 +154,15 @@
       position: textOf(find(".scene-clicker > span")),
     };
   };
+
+  // The second click of a double click would move a second stop.
+  const MOVES = 'a[href^="/talk/"], [data-press=step]';
+  const ignoreSecondClick = (event) => {
+    if (event.detail !== 2 || !event.target.closest(MOVES)) return;
+    event.preventDefault();
+    event.stopImmediatePropagation();
+  };
+  addEventListener("click", ignoreSecondClick, true);
 
   window.projectorPage = { talk, stopAddress, next, previous, controls, sentence };
 }

@@ -61,10 +61,12 @@ impl Talk {
         if talk.stops.is_empty() || talk.stops.len() > STOPS_MAX {
             return Err(format!("it has {} stops; a talk has from 1 to {STOPS_MAX}.", talk.stops.len()));
         }
-        for (index, stop) in talk.stops.iter_mut().enumerate() {
-            stop.link = local_link(&stop.link).ok_or_else(|| {
-                let link = &stop.link;
-                format!("stops[{index}].link is {link:?}; it must be the address of an Interleave page, or its path.")
+        for (stop, number) in talk.stops.iter_mut().zip(1..) {
+            let (name, link) = (stop_name(number, Some(&stop.title)), &stop.link);
+            stop.link = local_link(link).ok_or_else(|| {
+                format!(
+                    "{name}: its link is {link:?}; it must be the address of an Interleave page, or its path."
+                )
             })?;
             // A vote is on the lab's run, whatever else its link names.
             if let Some(name) = challenge_in_lab(&stop.link).filter(|_| !stop.ask) {
@@ -73,12 +75,17 @@ impl Talk {
             if stop.ask && ![LABS, LESSONS].iter().any(|prefix| stop.link.starts_with(prefix)) {
                 let link = &stop.link;
                 return Err(format!(
-                    "stops[{index}].ask is true, but its link is {link:?}; a vote needs a {LABS} or {LESSONS} link."
+                    "{name}: ask is true, but its link is {link:?}; a vote needs a {LABS} or {LESSONS} link."
                 ));
             }
         }
         Ok(talk)
     }
+}
+
+/// Names a stop in a message.
+fn stop_name(number: usize, title: Option<&str>) -> String {
+    title.map_or_else(|| format!("stop {number}"), |title| format!("stop {number}, {:?}", text::clip(title)))
 }
 
 fn selects(file: &Path, built_in: &str) -> bool {
@@ -90,9 +97,9 @@ fn parse_any_case(text: &str) -> Result<Talk, String> {
     let mut json =
         lowercase_keys(serde_json::from_str(text).map_err(|error| format!("it is not a talk: {error}."))?)?;
     if let Some(stops) = json.get_mut("stops").and_then(Value::as_array_mut) {
-        for (index, stop) in stops.iter_mut().enumerate() {
-            *stop = lowercase_keys(stop.take())?;
-            typed::<Stop>(stop, &format!("stops[{index}] is not a stop"))?;
+        for (stop, number) in stops.iter_mut().zip(1..) {
+            *stop = lowercase_keys(stop.take()).map_err(|problem| format!("stop {number}: {problem}"))?;
+            typed::<Stop>(stop, &stop_name(number, stop["title"].as_str()))?;
         }
     }
     typed(&json, "it is not a talk")

@@ -72,7 +72,7 @@ pub(super) fn of(scenario: &str) -> Wording {
 }
 
 /// The text of a question. Backticks mark code.
-pub(super) fn question(question: &Question) -> String {
+pub(in crate::class) fn question(question: &Question) -> String {
     match &question.lesson {
         Some(lesson) => without_terms(&lesson.part.question),
         None => of(&question.spec.scenario).question.to_owned(),
@@ -86,6 +86,11 @@ pub(super) fn answers(question: &Question) -> Vec<(String, String)> {
     };
     let answers = lesson.part.answers.iter().zip(1_usize..);
     answers.map(|(answer, number)| (number.to_string(), without_terms(&answer.text))).collect()
+}
+
+/// The texts of the [`answers`].
+pub(in crate::class) fn answer_texts(question: &Question) -> Vec<String> {
+    answers(question).into_iter().map(|(_, text)| text).collect()
 }
 
 /// The [`answers`] with their indexes, in the order in which they are shown.

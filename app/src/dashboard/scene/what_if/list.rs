@@ -10,7 +10,7 @@ use crate::dashboard::scene::code::listing_at;
 use crate::dashboard::text::scenes;
 use crate::learn::lesson::prose::line;
 use crate::learn::lessons;
-use crate::learn::subject::{Page, Subject};
+use crate::learn::subject::{self, Page, Subject};
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, effect, piece, piece_when, press, text};
 
@@ -115,7 +115,14 @@ fn assumptions(frame: &Frame) -> Option<AnyView> {
 pub fn links(what_if: WhatIf) -> AnyView {
     let lesson = text(move || {
         let id = what_if.chosen().unwrap_or_default();
-        format!("{}/{}", lessons::PAGE, id.split('/').next().unwrap_or_default())
+        let (name, scene) =
+            (id.split('/').next().unwrap_or_default(), what_if.playback.stop.get().scene.name);
+        subject::link(
+            Subject::of(Page::Scene, scene),
+            Page::Lesson,
+            name,
+            format!("{}/{name}", lessons::PAGE),
+        )
     });
     let lab_address = Memo::new(move |_| {
         let frame = what_if.frame.get()?;

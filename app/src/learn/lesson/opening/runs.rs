@@ -11,6 +11,7 @@ use super::{controls, first_side};
 use crate::labs::play::workbench_of;
 use crate::labs::state::CatalogHandle;
 use crate::labs::summary;
+use crate::learn::subject::{self, Page, Subject};
 use crate::pictures::run_timeline::{RunTimeline, stops};
 use crate::platform::reactive::{attribute, effect, piece, text};
 
@@ -25,6 +26,7 @@ pub fn show(
     journals: Vec<Vec<Entry>>,
     endings: Vec<String>,
     catalog: CatalogHandle,
+    from: Option<&'static Subject>,
 ) -> AnyView {
     let (journals, side, shown) =
         (StoredValue::new(journals), RwSignal::new(first_side(scene)), RwSignal::new(UNPLAYED));
@@ -57,7 +59,8 @@ pub fn show(
     });
     let address = attribute(move || match &journal().first()?.event {
         Event::Header(header) => {
-            Some(workbench_of(&Spec { pace: Pace::Brisk, ..header.spec.clone() }, catalog))
+            let address = workbench_of(&Spec { pace: Pace::Brisk, ..header.spec.clone() }, catalog);
+            Some(subject::link(from, Page::Lab, "", address))
         }
         _ => None,
     });

@@ -5,6 +5,7 @@ use std::fmt;
 use super::{Case, Incident, Scope};
 use crate::shop::{Compensation, REGULAR_PRODUCTS};
 use crate::spec::dice::NamedRng;
+use crate::spec::names::VIEW;
 
 /// The key in an incident's address that names the seed.
 pub const SEED_KEY: &str = "seed";
@@ -16,6 +17,8 @@ const ORDERS: u64 = 60;
 const PRODUCTS_SOLD: u64 = 12;
 /// Where a compensation makes it harmless, the payment of about one order in this many is declined.
 const DECLINED_ONE_IN: u64 = 12;
+/// Where the ticket is about the view, one order in this many has not shipped yet.
+const WAITING_ONE_IN: u64 = 9;
 /// In a shop that lacks the compensation, the first orders of this many healthy products are declined and still get one.
 const COMPENSATED_PRODUCTS: u64 = 3;
 
@@ -59,6 +62,8 @@ pub enum PurchaseKind {
     Shipped,
     /// The order is cancelled, and returns its unit. A careless query takes it for a victim.
     Declined,
+    /// The order is paid, and has not shipped yet. Its view looks like that of a victim.
+    Waiting,
     /// The case's fault strikes.
     Struck,
 }
@@ -107,9 +112,12 @@ impl Plan {
                 (strikes..strikes + COMPENSATED_PRODUCTS).contains(&position)
                     && purchases.iter().all(|earlier| earlier.product != product)
             };
+            let is_waiting =
+                incident.tables.contains(&VIEW) && (id + u64::from(seed.0)) % WAITING_ONE_IN == 0;
             let (kind, count) = match strike {
                 Some(_) => (PurchaseKind::Struck, case.orders),
                 None if is_declined => (PurchaseKind::Declined, 1),
+                None if is_waiting => (PurchaseKind::Waiting, 1),
                 None => (PurchaseKind::Shipped, 1),
             };
             purchases.push(Purchase { orders: (id..id + count).collect(), product, kind });
