@@ -267,8 +267,7 @@ async fn follow_desk(State(state): State<AppState>, headers: HeaderMap) -> Respo
     let (is_presented, mut response_headers) = (is_presented(None, &headers), HeaderMap::new());
     keep_presenting(&mut response_headers, is_presented);
     let has_mode = PRESENTABLE_PAGES.iter().any(|prefix| page.starts_with(prefix));
-    let page =
-        if is_presented && has_mode && !page.contains(PRESENTED) { as_presentation(&page) } else { page };
+    let page = if is_presented && has_mode { as_presentation(&page) } else { page };
     (response_headers, Redirect::to(&page)).into_response()
 }
 
@@ -335,6 +334,9 @@ pub(super) fn keys(layout: &Layout) -> AnyView {
 
 /// The link in presentation mode. A fragment stays after the query.
 fn as_presentation(link: &str) -> String {
+    if link.contains(PRESENTED.trim_start_matches('?')) {
+        return link.to_owned();
+    }
     let (page, fragment) = link.split_at(link.find('#').unwrap_or(link.len()));
     let separator = if page.contains('?') { '&' } else { '?' };
     format!("{page}{separator}{}{fragment}", PRESENTED.trim_start_matches('?'))

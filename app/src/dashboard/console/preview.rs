@@ -39,7 +39,7 @@ pub fn show() -> AnyView {
         (Phase::Waiting, ..) => "Paused. A new shop starts when you go on.",
         (_, true, 0) => "Some events arrive twice. Switch the inbox off, and see what it prevents.",
         (_, true, _) => "The inbox drops the copies again. The parcels that were sent stay sent.",
-        (_, false, 0) => "Watch the table of shipments on the right.",
+        (_, false, 0) => "Watch the table of shipments.",
         (_, false, _) => "Each copy now ships its order again. Switch the inbox on to stop that.",
     };
     let host = Host {

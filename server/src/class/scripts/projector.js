@@ -52,7 +52,7 @@ addEventListener("DOMContentLoaded", () => {
   const takeKey = async (event) => {
     const name = { PageDown: "step", PageUp: "back", Escape: code.isConnected && "code" }[event.key];
     const hasModifier = event.ctrlKey || event.metaKey || event.altKey;
-    if (!name || hasModifier || !(isInTalk || isDedicated) || event.target.closest("textarea, [contenteditable], dialog")) return;
+    if (!name || hasModifier || !(isInTalk || isDedicated) || event.target.closest("textarea, [contenteditable], dialog:not(#comparison-dialog)")) return;
     event.preventDefault();
     event.stopImmediatePropagation();
     if (!event.repeat && (await server.canSend())) press(name);

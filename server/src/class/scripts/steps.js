@@ -81,7 +81,7 @@
   };
 
   const compareStep = () => {
-    if (byId("comparison-conclusion").ariaBusy === "true") return null;
+    if (byId("comparison-conclusion").getAttribute("aria-busy") === "true") return null;
     return isUnused(byId("comparison-measure")) ? onceStep(byId("comparison-measure"), "Measure") : nextStop;
   };
 
@@ -89,7 +89,7 @@
   const lessonStep = (scene) => {
     if (!document.body.dataset.hydrated || scene.querySelector(".opening-note[role=status]")) return null;
     const sides = [...scene.querySelectorAll("[data-testid=scene-switch] button")];
-    for (const side of sides) if (side.ariaPressed === "true") pressed.add(side.dataset.testid);
+    for (const side of sides) if (side.getAttribute("aria-pressed") === "true") pressed.add(side.dataset.testid);
     const button = [byId("scene-trigger"), ...sides].find(isUnused);
     return button ? onceStep(button, textOf(button)) : nextStop;
   };
