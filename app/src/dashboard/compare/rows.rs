@@ -93,13 +93,22 @@ fn row(
     view! {
         <div class="compare-row" class:is-wrong=flag(move || own.with(|it| it.as_ref().is_some_and(|it| it.wrong_rows > 0))) data-testid="comparison-row" data-value=Key::format(&value)>
             <p><b>{name}</b></p>
-            <strong>{read(|all, row| all.plan.asks().measure.format(row.result))}</strong>
+            <strong>{read(result)}</strong>
             {piece(move || shown.with(|all| own.with(|row| curve(&question.load, all.as_ref(), row.as_ref()))))}
             <small>{read(report::details)}<em>{read(|_, row| report::wrong_rows(row))}</em></small>
             {watch.on_press(move || watch_row(compare, &own_plan, products))}
         </div>
     }
     .into_any()
+}
+
+/// A row's measure; nothing while it warms up.
+fn result(all: &Comparison, row: &Measurement) -> String {
+    if row.result.is_none() && !all.finished {
+        String::new()
+    } else {
+        all.plan.asks().measure.format(row.result)
+    }
 }
 
 /// Draws a row's curve on the scales that all rows share.
