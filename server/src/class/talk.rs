@@ -18,7 +18,7 @@ use model::journal::wire::ViewState;
 use serde::Deserialize;
 
 pub(super) use self::saved::SavedStop;
-use super::activity::Activity;
+use super::activity::{Activity, Kind};
 use super::follow::leads;
 use super::links::{path_of, vote_at};
 use super::progress::{PROJECTOR, lead_to_projector};
@@ -211,7 +211,10 @@ async fn go(
     };
     // After a vote, "next" shows its result first, unless the teacher has already moved to another stop.
     let is_due = match state.talk {
-        Some(_) => leads(&state, &headers) && take_new_result(&state).await,
+        Some(_) => {
+            let is_at_vote = state.room.activity().kind == Kind::Vote;
+            leads(&state, &headers) && take_new_result(&state).await && is_at_vote
+        }
         None => {
             leads(&state, &headers) && state.ballot.question().is_some_and(|question| !question.is_open())
         }
