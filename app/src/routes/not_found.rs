@@ -3,7 +3,6 @@
 use leptos::prelude::*;
 
 use crate::frame::set_title;
-use crate::platform::static_site::StaticSite;
 
 /// The explanation for an unknown address.
 const NO_PAGE_WHY: &str = "There is no page at this address. Check that the link was copied in full.";
@@ -21,7 +20,6 @@ pub fn Lost(
 ) -> impl IntoView {
     set_status(status);
     set_title(|| crate::ui::labels::titled(title));
-    let home = StaticSite::current().map_or("All labs", |_| "All scenes");
     view! {
         <section class="lost">
             <svg viewBox="0 0 320 90" role="img" aria-label="Two lanes; one of them breaks off.">
@@ -31,7 +29,7 @@ pub fn Lost(
             <h1>{title}</h1>
             <p>{sentence}</p>
             <p>
-                <a class="button" href="/">{home}</a>
+                <a class="button" href="/">"Home"</a>
             </p>
         </section>
     }

@@ -23,6 +23,8 @@ use crate::ui::widgets::Button;
 
 /// The shop stops after this long without a sign of the visitor.
 const IDLE_AFTER: Duration = Duration::from_secs(90);
+/// The pause before a server that does not answer is asked again.
+const RETRY_MS: u32 = 2_000;
 const SIGNS_OF_LIFE: [&str; 5] = ["pointermove", "pointerdown", "keydown", "scroll", "visibilitychange"];
 const PICTURE: &str =
     "Real orders and their events move through an outbox, a broker and four consumers, to the tables.";
@@ -61,7 +63,7 @@ pub fn show() -> AnyView {
                 <b data-testid="damage-duplicates" data-count=text(move || twice().to_string())>
                     {text(move || format!("{} shipped twice", count(twice(), "order", "orders")))}
                 </b>
-                <p role="status" data-testid="home-sentence">{text(sentence)}</p>
+                <p role="status" data-testid="home-sentence">{text(move || connection.problem.get().unwrap_or_else(|| sentence().to_owned()))}</p>
                 {pause.class("link-button").on_press(move || is_paused.update(|it| *it = !*it))}
             </div>
             <div role="img" aria-label=PICTURE>
@@ -99,10 +101,20 @@ fn run_while(shop: Shop, is_wanted: Memo<bool>) {
         has_run.set_value(false);
         let (generation, setup) = (connection.generation(), shop.status.setup.get_untracked());
         spawn_local(async move {
-            match shops::create_preview(&setup.settings()).await {
-                _ if connection.generation() != generation => {}
-                Ok(status) => session::follow(shop, status, true).await,
-                Err(failure) => connection.end(failure.detail),
+            while connection.generation() == generation {
+                match shops::create_preview(&setup.settings()).await {
+                    _ if connection.generation() != generation => {}
+                    Ok(status) => {
+                        connection.dismiss_problem();
+                        return session::follow(shop, status, true).await;
+                    }
+                    // The server may be restarting. An idle visitor ends the wait.
+                    Err(failure) if failure.status == 0 => {
+                        connection.report_problem(failure.detail);
+                        browser::sleep(RETRY_MS).await;
+                    }
+                    Err(failure) => return connection.end(failure.detail),
+                }
             }
         });
     };
