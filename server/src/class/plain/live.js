@@ -62,9 +62,9 @@
       clock.textContent = `${Math.floor(time / 60)}:${String(time % 60).padStart(2, "0")}`;
     }
   }, 1000);
-  // A vote is sent in place, so that a phone keeps its page if the server is lost.
+  // A vote and its run are sent in place, so that a screen keeps its page if the server is lost or refuses.
   addEventListener("submit", async (event) => {
-    if (!event.target.matches(".ballot")) return;
+    if (!event.target.matches(".ballot") && !event.submitter?.matches(".wall #run")) return;
     event.preventDefault();
     const response = await classServer.submit(event);
     if (!response?.ok) return refresh();

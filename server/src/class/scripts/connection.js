@@ -7,6 +7,7 @@
   const PRESS_TIMEOUT_MS = 10_000;
   // The time to read about a failed press while the server is reachable.
   const READING_MS = 6000;
+  const DISK_FULL = 507;
   const LOST = "The connection to the server is lost. Reconnecting…";
   const NEW_SHOP = "The server has restarted, so the shop has started anew.";
   const NOT_SENT = "Your press was not sent.";
@@ -74,7 +75,7 @@
         notify("");
         return response;
       }
-      notify(NOT_CONFIRMED);
+      notify(response.status === DISK_FULL ? (await response.json()).detail : NOT_CONFIRMED);
     } catch (error) {
       notify(error.name === "TimeoutError" ? NOT_CONFIRMED : NOT_SENT);
     }

@@ -29,7 +29,7 @@
   // A run's page does not know the question, and the console does not know the stop.
   const headline = () => {
     if (talk.question && document.querySelector("[data-run-state]")) return [talk.question, ""];
-    return hasStop && document.querySelector(".dashboard") && !query.has("sale") ? [talk.title, talk.caption] : [];
+    return hasStop && document.querySelector(".dashboard") ? [talk.title, talk.caption] : [];
   };
 
   // The additions are the body's last elements, where hydration ignores them.
