@@ -10,11 +10,13 @@ for (const width of WIDTHS) {
     test.describe(`${width} ${colorScheme}`, () => {
       test.use({ viewport: { width, height: width > 1000 ? 900 : 844 }, colorScheme, hasTouch: width < 1000 });
 
-      test('home', async ({ lab }) => {
+      test('home and the labs', async ({ lab }) => {
         const { scenarios } = await lab.api.catalog();
         for (const { classic } of scenarios) await lab.api.finished({ ...classic, pace: 'instant' });
         await lab.open('/');
         await save(lab, 'home', width, colorScheme);
+        await lab.open('/labs');
+        await save(lab, 'labs', width, colorScheme);
       });
 
       test('the classic failure of every lab, and its cure', async ({ lab }) => {

@@ -240,11 +240,8 @@ test('a pause that is pressed before the run has offered anything pauses it', as
   await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
 });
 
-test('home offers to choose the order', async ({ lab }) => {
-  await lab.open('/');
-  await lab.at('lab-concurrency').getByTestId('play-by-hand').click();
-  await lab.page.waitForURL(/schedule=by-hand.*run=/);
-  await lab.isAwake();
+test('Stop ends a manual run', async ({ lab }) => {
+  await begins(lab, '/labs/concurrency?strategy=unprotected&schedule=by-hand');
   await waits(lab);
   await lab.at('stop').click();
   await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');

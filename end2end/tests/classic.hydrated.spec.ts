@@ -5,7 +5,8 @@ import { proofCaption, WORDING } from './wording.js';
 
 test('two clicks from home break a real row, and show the proof', async ({ lab }) => {
   await lab.open('/');
-  await lab.at('lab-concurrency').getByTestId('play-classic').click();
+  await lab.at('open-labs').click();
+  await lab.breakLink('concurrency').click();
   await lab.page.waitForURL(/\/labs\/concurrency\?.*run=/);
   await lab.isAwake();
   // On a busy machine the run may have ended before the page's scripts run.

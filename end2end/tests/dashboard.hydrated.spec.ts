@@ -21,7 +21,7 @@ test.afterEach(({ page }) => stopShop(page));
 
 test('one click from home gives a running shop that fits the window and survives a reload', async ({ lab }) => {
   await lab.open('/');
-  await lab.at('open-dashboard').click();
+  await lab.at('to-dashboard').click();
   await isLive(lab.page);
   await expect.poll(() => numberIn(lab.at('tile-orders-value'))).toBeGreaterThan(0);
   expect(await lab.page.evaluate(() => document.documentElement.scrollWidth)).toBe(1440);

@@ -74,6 +74,7 @@ test('a learner breaks the handler, fixes it, and keeps the progress', async ({ 
   await reload(lab);
   await expect(lab.at('exercise')).toHaveAttribute('data-solved', 'true');
   await expect(lab.at('exercise-sql')).toHaveValue(FIX);
+  await expect(lab.at('path-next')).toHaveAttribute('href', '/lessons/wait-your-turn');
   await expect(lab.at('exercise-hints').locator('li')).toHaveCount(1);
   await lab.open('/exercises');
   await expect(lab.at('exercises-progress')).toHaveText('1 of 17 solved');

@@ -1,17 +1,19 @@
-// The home page, and the report that it shares with /services, without scripts.
+// The home page, the list of labs, and the report that it shares with /services, without scripts.
 import { readFileSync } from 'node:fs';
-import { CLASSIC } from './api.js';
+import { Api, CLASSIC } from './api.js';
 import { expect, test } from './lab.js';
+import { Server } from './server.js';
 import { WORDING } from './wording.js';
 
 const SAVED_REPORT = new URL('../../app/src/reference/services/double-charge.json', import.meta.url);
 type SavedReport = { summary: { headline: string; lanes: string[]; lines: { text: string; is_marked: boolean }[] } };
 
 test.describe('home', () => {
-  test('says what it is and lists every lab of the catalog', async ({ lab }) => {
+  test('says what it is, and leads to every lab of the catalog', async ({ lab }) => {
     await lab.page.goto('/');
     await expect(lab.page).toHaveTitle(/Interleave/);
     await expect(lab.page.getByRole('heading', { level: 1 })).toContainText(WORDING.homeHeading);
+    await lab.at('open-labs').click();
     const { labs } = await lab.api.catalog();
     expect(labs.length).toBeGreaterThan(0);
     for (const { name, title } of labs) {
@@ -22,20 +24,19 @@ test.describe('home', () => {
 
   test('presents the dashboard, the workshop and your own code', async ({ lab }) => {
     await lab.page.goto('/');
-    await expect(lab.at('open-random-faults')).toBeInViewport({ ratio: 1 });
-    await expect(lab.at('open-random-faults')).toHaveAttribute('href', '/dashboard?random_faults=1');
-    await expect(lab.at('home-dashboard').getByRole('link')).toHaveAttribute('href', '/dashboard?random_faults=1');
+    await expect(lab.at('open-dashboard')).toBeInViewport({ ratio: 1 });
+    await expect(lab.at('open-dashboard')).toHaveAttribute('href', '/dashboard?random_faults=1');
+    await expect(lab.page.getByTestId(/^home-scene-/)).toHaveCount(4);
     await expect(lab.at('home-workshop')).toContainText('--playlist workshop');
     await expect(lab.at('home-workshop').getByRole('link')).toHaveAttribute('href', '/exercises');
     await lab.at('home-own-code').getByTestId('open-services').click();
     await expect(lab.at('services')).toContainText('--ui');
   });
 
-  test('has the stage as a still picture of a conflict and its retry', async ({ lab }) => {
+  test('has the recording in the place of the live shop', async ({ lab }) => {
     await lab.page.goto('/');
-    await expect(lab.at('stage')).toBeInViewport({ ratio: 1 });
-    await expect(lab.at('stage').locator('.shop-mark')).toHaveText([/wrote 9/, 'conflict', 'retry', /wrote 8/]);
-    await expect(lab.at('stage-caption')).toContainText('retries');
+    await expect(lab.at('home-animation').getByRole('img')).toBeInViewport({ ratio: 1 });
+    await expect(lab.at('home-shop')).toBeHidden();
   });
 
   test('has the verdict of the saved report, which /services draws whole', async ({ lab }) => {
@@ -51,46 +52,58 @@ test.describe('home', () => {
     await expect(steps.getByTestId('sql-mark')).toHaveCount(summary.lines.filter((line) => line.is_marked).length);
     await expect(lab.at('report-rows').locator('ins')).toHaveText('98');
   });
+});
 
-  test('has one button that plays the classic failure, and two ways on', async ({ lab }) => {
-    await lab.page.goto('/');
-    const card = lab.at('lab-concurrency');
-    await expect(card.getByTestId('play-classic')).toHaveText('Break it');
-    for (const way of [/step manually/i, /open the lab/i]) {
-      await expect(card.getByRole('link', { name: way })).toHaveAttribute('href', /^\/labs\/concurrency/);
-    }
-  });
-
+test.describe('the list of labs', () => {
   test('leads to the workbench with the classic filled in', async ({ lab }) => {
-    await lab.page.goto('/');
-    await lab.at('lab-concurrency').getByTestId('play-classic').click();
+    await lab.page.goto('/labs');
+    await lab.breakLink('concurrency').click();
     await expect(lab.page).toHaveURL(/\/labs\/concurrency\?/);
     await expect(lab.at('strategy')).toHaveValue('unprotected');
     await expect(lab.at('schedule')).toHaveValue('recorded');
     await expect(lab.at('choices')).toHaveValue(/buyer-1\/read#1/);
   });
 
-  for (const address of ['/', '/labs']) {
-    test(`${address} gives each lab one button and a broken run, before anybody has pressed a button`, async ({ lab }) => {
-      const cards = (await lab.api.catalog()).labs.map(({ name }) => lab.at(`lab-${name}`));
-      // The server plays the runs one after the other, right after its start.
-      await expect(async () => {
-        await lab.page.goto(address);
-        await expect(lab.at('run-timeline')).toHaveCount(cards.length, { timeout: 500 });
-      }).toPass();
-      for (const card of cards) {
-        await expect(card.locator('[data-wrong]').first()).toBeVisible();
-        await expect(card.locator('.button')).toHaveText(['Break it']);
-      }
-    });
-  }
+  test('gives each lab one button and a broken run, before anybody has pressed a button', async ({ lab }) => {
+    const cards = (await lab.api.catalog()).labs.map(({ name }) => lab.at(`lab-${name}`));
+    // The server plays the runs one after the other, right after its start.
+    await expect(async () => {
+      await lab.page.goto('/labs');
+      await expect(lab.at('run-timeline')).toHaveCount(cards.length, { timeout: 500 });
+    }).toPass();
+    for (const card of cards) {
+      await expect(card.locator('[data-wrong]').first()).toBeVisible();
+      await expect(card.locator('.button')).toHaveText(['Break it']);
+    }
+  });
 
   test('shows a picture of a real run once there was one', async ({ lab }) => {
     const run = await lab.api.finished(CLASSIC);
-    await lab.page.goto('/');
+    await lab.page.goto('/labs');
     const card = lab.at('lab-concurrency');
     await expect(card.getByTestId('run-timeline')).toContainText(/reads 1.*reads 1.*writes 0.*writes 0.*lost update/s);
     await card.getByRole('link', { name: WORDING.latestRun }).click();
     await expect(lab.page).toHaveURL(new RegExp(`/runs/${run.id}$`));
   });
+});
+
+test('the labs lead to the stored runs, and Older runs to those beyond the first hundred', async ({ page, playwright }) => {
+  const server = await Server.plain(['--no-temporary-postgres']);
+  const request = await playwright.request.newContext({ baseURL: server.url });
+  try {
+    const api = new Api(request);
+    const oldest = page.locator(`a[href="/runs/${(await api.finished(CLASSIC)).id}"]`);
+    // The server refuses runs that come too fast, and takes them a moment later.
+    for (let count = 0; count < 100; count++) await expect(() => api.finished(CLASSIC)).toPass();
+    await page.goto(`${server.url}/labs`);
+    await page.getByTestId('to-runs').click();
+    await expect(page.getByTestId('runs').locator('> li')).toHaveCount(100);
+    await expect(oldest).toHaveCount(0);
+    await page.getByTestId('runs-older').click();
+    await expect(oldest).toBeVisible();
+    await expect(page.getByTestId('runs-older')).toHaveCount(0);
+  } finally {
+    await request.dispose();
+    await server.stop();
+  }
 });

@@ -26,8 +26,8 @@ test('what is chosen before the page lives stays chosen', async ({ lab }) => {
 
 test('Break it, pressed before the page lives, starts the run', async ({ lab }) => {
   const letGo = await holdBack(lab, '**/*.wasm');
-  await lab.page.goto('/');
-  await lab.at('play-classic').first().click();
+  await lab.page.goto('/labs');
+  await lab.breakLink('concurrency').click();
   letGo();
   await expect(lab.page).toHaveURL(/\/labs\/concurrency\?.*run=/);
 });

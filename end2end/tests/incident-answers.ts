@@ -21,7 +21,8 @@ type CaseAnswer = {
 };
 
 export const ALL_ORDERS = 'select id from orders';
-const NOT_SHIPPED = "select order_id from order_view where status <> 'shipped'";
+/** Some of these orders are healthy, and have not shipped yet. */
+const PAID = "select order_id from order_view where status = 'paid'";
 const MISCOUNTED = "select product, count(*) from stock join orders using (product) group by 1 having amount + sum(status = 'shipped') <> supplied";
 
 /** By incident, the answers in the order of its cases. */
@@ -39,15 +40,15 @@ export const ANSWERS: Record<string, CaseAnswer[]> = {
   'still-paid': [
     {
       fix: 'outbox', signs: { shown: 'paid', parcels: 0, surplus: -1 }, repair: /1 event sent/, isEssential: true,
-      right: "select * from orders left join shipments on order_id = id where event is null and status = 'shipped'", tooMany: NOT_SHIPPED,
+      right: "select * from orders left join shipments on order_id = id where event is null and status = 'shipped'", tooMany: PAID,
     },
     {
       fix: 'version-check', signs: { shown: 'paid' }, repair: /1 view rebuilt/, isEssential: true,
-      right: "select order_id from order_view join shipments using (order_id) where status = 'paid'", tooMany: NOT_SHIPPED,
+      right: "select order_id from order_view join shipments using (order_id) where status = 'paid'", tooMany: PAID,
     },
     {
       fix: 'redrive', signs: { shown: 'paid', parcels: 0, surplus: -1, deadLetters: 1 }, repair: /order-14\.3/,
-      right: "select order_id from order_view where status = 'paid'", tooMany: NOT_SHIPPED,
+      right: "select id from orders join order_view v on order_id = id where v.status = 'paid' and orders.status = 'shipped'", tooMany: PAID,
     },
   ],
   'wrong-count': [

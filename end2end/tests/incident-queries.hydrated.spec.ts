@@ -84,6 +84,29 @@ test('a learner queries the rows, finds who else was hit, and plays again', asyn
   await expect(lab.at('path-ending')).toHaveAttribute('data-finished', 'false');
 });
 
+test('a reload keeps the query, the tries and the solution, and damaged storage loses only them', async ({ lab, page }) => {
+  const [verdict, sql] = [lab.at('incident-verdict'), 'select 42'];
+  await lab.open('/incidents/two-parcels?case=2&seed=1');
+  await lab.at('incident-sql').fill(sql);
+  for (const [index, fix] of ['idempotency-keys', 'inbox'].entries()) {
+    await page.locator(`[data-fix=${fix}]`).click();
+    await expect(verdict).toHaveAttribute('data-tries', String(index + 1));
+    await page.reload();
+    await expect(verdict).toHaveAttribute('data-tries', String(index + 1));
+    await expect(lab.at('incident-sql')).toHaveValue(sql);
+  }
+  await lab.open('/incidents/two-parcels');
+  await expect(verdict).toHaveAttribute('data-solved', 'true');
+  await expect(lab.at('path-next')).toBeVisible();
+
+  await page.evaluate(() => localStorage.setItem('incident/two-parcels', '{"shop":[1,'));
+  await page.reload();
+  await expect(lab.at('incident-ticket')).toBeVisible();
+  await expect(lab.at('incident-sql')).not.toHaveValue(sql);
+  await lab.open('/summary?path=essentials');
+  await expect(lab.at('path-ending')).toContainText('solved at try 2');
+});
+
 test('the empty side of an outer join is not graded', async ({ request }) => {
   const sql = "select * from shipments right join orders on id = order_id where event is null and status = 'shipped'";
   const response = await request.post('/incident-runs/still-paid/1/scope?seed=1', { data: { sql } });

@@ -12,14 +12,14 @@ const shopOf = (tab: Tab): Promise<string> => tab.read(LIVE, (page) => `/api/v1/
 
 test('a scene loses an update, is still played after Back and Forward, and is fixed', async ({ tab, server, request }) => {
   await tab.open(server.url);
-  await tab.press(id('open-scenes'));
+  await tab.press(id('home-scene-lost-update'));
   await tab.shows(LIVE);
   const shop = await shopOf(tab);
   await tab.press(id('result-next'));
   await tab.shows(id('stage-verdict'), '1 lost update');
 
   await tab.driver.go('back');
-  await tab.shows(`[data-hydrated] ${id('open-scenes')}`);
+  await tab.shows(`[data-hydrated] ${id('home-scene-lost-update')}`);
   await tab.driver.go('forward');
   await tab.shows(`${LIVE} ${id('stage-verdict')}`, '1 lost update');
   expect(await shopOf(tab)).toBe(shop);

@@ -54,6 +54,11 @@ export class Lab {
     await expect(this.page.locator('body')).toHaveAttribute('data-hydrated', 'true');
   }
 
+  /** The button on a lab's card at `/labs`, which runs its classic failure. */
+  breakLink(lab: string): Locator {
+    return this.at(`lab-${lab}`).getByRole('link', { name: 'Break it' }).first();
+  }
+
   /** What carries `data-run-state`. */
   get state(): Locator {
     return this.page.locator('[data-run-state]');

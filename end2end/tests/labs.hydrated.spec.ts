@@ -9,11 +9,11 @@ const LABS = [
   { name: 'whole', breaks: ['no-double-order', 'no-event-lost', 'no-double-effect'] },
 ];
 
-/** Opens a lab's classic failure as its card on the home page links to it, and runs it at once. */
+/** Opens a lab's classic failure as its card at `/labs` links to it, and runs it at once. */
 async function classic(lab: Lab, name: string): Promise<void> {
-  await lab.open('/');
-  const href = await lab.at(`lab-${name}`).getByTestId('play-classic').getAttribute('href');
-  await lab.open(`${href}&pace=instant`);
+  await lab.open('/labs');
+  const href = await lab.breakLink(name).getAttribute('href');
+  await lab.open(`${href!.replace('&start=1', '')}&pace=instant`);
   await lab.run();
 }
 

@@ -15,9 +15,9 @@ for (const { path, title, says } of NOWHERE) {
     lab.watch.allow(/status of 404/);
     await expect(lab.page.getByRole('heading', { level: 1 })).toHaveText(title);
     await expect(lab.page.getByRole('main')).toContainText(says);
-    await lab.page.getByRole('main').getByRole('link', { name: WORDING.allLabs }).click();
+    await lab.page.getByRole('main').getByRole('link', { name: 'Home' }).click();
     await expect(lab.page).toHaveURL(/\/$/);
-    await expect(lab.at('play-classic').first()).toBeVisible();
+    await expect(lab.at('open-dashboard')).toBeVisible();
   });
 }
 

@@ -12,12 +12,13 @@ async function runsWithAWait(lab: Lab): Promise<void> {
 }
 
 export const PAGES: Stop[] = [
+  { name: 'home', go: (lab) => lab.open('/') },
   {
-    name: 'home',
+    name: 'all labs',
     go: async (lab) => {
       // With a run of the classic the page has its picture.
       await lab.api.finished(CLASSIC);
-      await lab.open('/');
+      await lab.open('/labs');
     },
   },
   {
@@ -67,6 +68,7 @@ export const PAGES: Stop[] = [
     name: 'a run with its code, in which somebody waits',
     go: async (lab) => {
       await runsWithAWait(lab);
+      await lab.at('section-steps').click();
       await lab.at('view-3').click();
       await lab.at('scrubber').fill('6');
       await expect(lab.at('stage-code')).toContainText('buyer-2 waits');

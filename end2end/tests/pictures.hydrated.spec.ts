@@ -4,33 +4,20 @@
 // seen needs new pictures, and somebody who looks at them: `npm run pictures` draws them anew.
 import type { Page } from '@playwright/test';
 import { expect, test, workbench } from './lab.js';
-import { Server } from './server.js';
-import { Watch } from './watch.js';
 
 test.use({ contextOptions: { reducedMotion: 'reduce' } });
 
 const PHONE = { width: 390, height: 844 };
 const LABS = 5;
 
-test('home, light and wide, and dark on a phone', async ({ page }) => {
-  // A server of its own: the pictures on this page are those of the latest runs, and others run on theirs.
-  const server = await Server.start();
-  const watch = new Watch(page, server.host);
-  try {
-    const pictures = page.getByTestId('run-timeline');
-    await expect(async () => {
-      await page.goto(server.url);
-      await expect(pictures).toHaveCount(LABS);
-    }).toPass();
-    await expect(page.locator('body')).toHaveAttribute('data-hydrated', 'true');
-    await looksLike(page, 'home-light.png', true);
-    await darkPhone(page);
-    await looksLike(page, 'home-phone-dark.png', true);
-    watch.check();
-  } finally {
-    await page.goto('about:blank');
-    await server.stop();
-  }
+test('home with its recording, light and wide, and dark on a phone', async ({ lab, page }) => {
+  // A live shop never looks the same twice.
+  await page.routeWebSocket(/feed/, (socket) => socket.close());
+  await lab.open('/');
+  await expect(lab.at('home-animation').getByRole('img')).toHaveJSProperty('naturalWidth', 1200);
+  await looksLike(page, 'home-light.png', true);
+  await darkPhone(page);
+  await looksLike(page, 'home-phone-dark.png', true);
 });
 
 test('the workbench before a run, light, and dark on a phone', async ({ lab }) => {
@@ -61,5 +48,5 @@ async function darkPhone(page: Page): Promise<void> {
 
 async function looksLike(page: Page, name: string, fullPage = false): Promise<void> {
   await page.evaluate(() => document.fonts.ready.then(() => undefined));
-  await expect.soft(page).toHaveScreenshot(name, { fullPage, mask: [page.getByTestId('tour')] });
+  await expect.soft(page).toHaveScreenshot(name, { fullPage, mask: [page.getByTestId('home-animation').getByRole('img')] });
 }

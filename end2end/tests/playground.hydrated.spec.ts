@@ -171,6 +171,25 @@ test('a missing database, an unknown example and a damaged link are explained', 
   await expect(lab.at('sql-notice')).toContainText('damaged');
 });
 
+test('the script is still there after another page, and a link cut between two statements says so', async ({ lab, page }) => {
+  const script = '-- @session a\nselect 1;\nselect 2;';
+  await open(lab);
+  await lab.at('sql-script').fill(script);
+  await lab.at('to-recipes').click();
+  await lab.at('to-sql').click();
+  await expect(lab.at('sql-script')).toHaveValue(script);
+
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+  await lab.at('sql-copy').click();
+  await expect(lab.at('sql-copied')).toContainText('Link copied');
+  const link = await page.evaluate(() => navigator.clipboard.readText());
+  await page.goto('about:blank');
+  await open(lab, link.slice(0, link.lastIndexOf('select')));
+  await expect(lab.at('sql-notice')).toContainText('damaged');
+  await open(lab);
+  await expect(lab.at('sql-script')).toHaveValue(script);
+});
+
 test('the databases are compared side by side, and a spec is checked', async ({ lab }) => {
   await open(lab, '/sql?example=lost-update-read-committed');
   await lab.at('sql-compare').click();

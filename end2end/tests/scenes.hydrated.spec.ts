@@ -65,7 +65,7 @@ test.afterEach(({ page }) => stopShop(page));
 
 test('one button leads from the home page through a bug and its fix to the next scene', async ({ lab, page }) => {
   await lab.open('/');
-  await lab.at('open-scenes').click();
+  await lab.at('home-scene-lost-update').click();
   await isLive(page);
   const shop = await systemPath(page);
   await expect(lab.at('stage-verdict')).toBeEmpty();

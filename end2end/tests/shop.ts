@@ -47,3 +47,12 @@ export async function stopShop(page: Page): Promise<void> {
   const id = await page.evaluate(() => document.querySelector<HTMLElement>('[data-system]')?.dataset.system);
   if (id) await page.request.delete(`/api/v1/systems/${id}`);
 }
+
+/** Makes the page believe that its tab was hidden, or shown again. */
+export function setHidden(page: Page, isHidden: boolean): Promise<void> {
+  return page.evaluate((value) => {
+    if (value) Object.defineProperty(document, 'hidden', { value, configurable: true });
+    else Reflect.deleteProperty(document, 'hidden');
+    document.dispatchEvent(new Event('visibilitychange', { bubbles: true }));
+  }, isHidden);
+}

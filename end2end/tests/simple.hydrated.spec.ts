@@ -41,10 +41,14 @@ function count(page: Page): Promise<Counts> {
   });
 }
 
-/** Follows a link that starts a run, and waits for the lab's page. */
-async function start(lab: Lab, card: string, link: string): Promise<void> {
-  await lab.open('/');
-  await lab.at(card).getByTestId(link).click();
+/** Starts a lab's classic failure, and waits for the lab's page. */
+async function start(lab: Lab, name: string, isManual: boolean): Promise<void> {
+  await lab.open('/labs');
+  const link = lab.breakLink(name);
+  if (isManual) {
+    await link.evaluate((it: HTMLAnchorElement) => void (it.search = it.search.replace(/schedule=\w+(&choices=[^&]*)?/, 'schedule=by-hand')));
+  }
+  await link.click();
   await expect(lab.page).toHaveURL(/run=/);
   await lab.isAwake();
 }
@@ -60,7 +64,7 @@ async function finish(lab: Lab): Promise<void> {
 }
 
 async function breakIt(lab: Lab, name: string): Promise<void> {
-  await start(lab, `lab-${name}`, 'play-classic');
+  await start(lab, name, false);
   await finish(lab);
   await lab.page.mouse.move(0, 0);
 }
@@ -173,7 +177,7 @@ test('a result is marked as the earlier one while the form has other settings', 
 
 for (const name of ['duplicates', 'outbox']) {
   test(`Apply the fix replays the manual steps of ${name}`, async ({ lab }) => {
-    await start(lab, `lab-${name}`, 'play-by-hand');
+    await start(lab, name, true);
     await lab.at('hand-resume').click();
     await finish(lab);
     const [first] = (await lab.api.journal(lab.runId())).filter((entry) => entry.step);
@@ -294,5 +298,7 @@ test('Share and Step manually stand beside the result, and Crash points in the r
   await lab.at('section-crash-points').click();
   await expect(page.getByRole('button', { name: 'Try every crash point' })).toBeInViewport();
   await lab.at('run-link').click();
+  await page.waitForURL(/\/runs\//);
+  expect(await lab.api.run(lab.runId())).toMatchObject({ pinned: true });
   await expect(lab.at('run-timeline')).toBeInViewport({ ratio: 0.9 });
 });

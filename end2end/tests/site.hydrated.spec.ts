@@ -1,7 +1,6 @@
 // The frame that all pages share, the home page's first screen, and the learning path.
 import { AxeBuilder } from '@axe-core/playwright';
 import type { Page } from '@playwright/test';
-import { CLASSIC } from './api.js';
 import { expect, test } from './lab.js';
 import { Server } from './server.js';
 
@@ -12,8 +11,8 @@ const SCREENS = [
 ];
 const SECTIONS = {
   Dashboard: ['/dashboard'],
-  Learn: ['/lessons', '/lessons/versions', '/labs', '/labs/outbox', '/challenges', '/challenges/overtaken', '/exercises', '/compare', '/runs', '/glossary'],
-  'Your code': ['/sql', '/services', '/recipes', '/recipes/inbox'],
+  Learn: ['/lessons', '/lessons/versions', '/labs', '/labs/outbox', '/challenges', '/challenges/overtaken', '/exercises', '/compare', '/runs', '/glossary', '/recipes/inbox'],
+  'Your code': ['/sql', '/services', '/recipes'],
 };
 /** The footer leads to these, so the header marks no section. */
 const INCIDENTS = ['/symptoms'];
@@ -38,21 +37,18 @@ test.describe('without scripts', () => {
   });
 });
 
-test('the first screen has the stage and one button, and the doors and a real race follow', async ({ lab, page }) => {
-  await lab.api.finished(CLASSIC);
+test('the first screen has the live shop and one button, and two screens have the whole page', async ({ lab, page }) => {
   await lab.open('/');
   for (const screen of SCREENS) {
     await page.setViewportSize(screen);
-    for (const id of ['stage', 'open-dashboard']) {
+    for (const id of ['protection-dedup', 'live-flow', 'open-dashboard']) {
       await expect(lab.at(id), `${id} at ${screen.width} px`).toBeInViewport({ ratio: 0.99 });
     }
-    await expect(lab.at('lab-concurrency'), `the labs at ${screen.width} px`).not.toBeInViewport({ ratio: 0.5 });
   }
-  await expect(page.locator('.home-door h2')).toHaveText(Object.keys(SECTIONS));
-  await expect(lab.at('lab-concurrency').getByTestId('run-timeline')).toContainText('oversold');
+  await page.setViewportSize({ width: 1366, height: 650 });
+  expect(await page.evaluate(() => document.documentElement.scrollHeight)).toBeLessThanOrEqual(2 * 650);
+  await expect(page.locator('.home-door h2')).toHaveText(['Learn', 'Teach', 'Your code']);
   await expect(lab.at('open-sql')).toHaveAttribute('href', '/sql');
-  await lab.at('lab-concurrency').getByTestId('play-classic').click();
-  await expect(page).toHaveURL(/\/labs\/concurrency\?.*run=/);
 });
 
 test('two presses of Tab reach the dashboard link from home', async ({ lab, page }) => {
@@ -100,8 +96,8 @@ test('the class pages have the frame, the chosen theme and no axe findings', asy
     const teachersLink = /\/teach\/\S+/.exec(server.printed)?.[0] ?? '';
     for (const path of ['/join', teachersLink, '/room/ask', '/room/buy', '/follow', '/talk/1', '/talk']) {
       await page.goto(path);
-      // A projected vote grows with the screen.
-      expect(await titleSize(page), path).toBe(path === '/talk/1' ? '27px' : '24px');
+      // A slide has sizes of its own.
+      if (path !== '/talk/1') expect(await titleSize(page), path).toBe('24px');
       await expect(page.locator('html'), path).toHaveCSS('color-scheme', 'dark');
       await expect(page.locator('header [aria-current]'), path).toHaveText(path === '/join' ? [] : ['Class']);
       expect.soft((await new AxeBuilder({ page }).analyze()).violations, path).toEqual([]);

@@ -186,8 +186,6 @@ test.describe('on a phone', () => {
   test.use({ viewport: { width: 390, height: 844 }, hasTouch: true, isMobile: true });
 
   test('the first screen has the whole stage, and a finger delivers', async ({ lab, page }) => {
-    await lab.open('/');
-    await expect(lab.at('stage')).toBeInViewport({ ratio: 1 });
     await open(lab, 'orders_per_s=0');
     await expect(lab.at('stage')).toBeInViewport({ ratio: 1 });
     await hold(lab);
@@ -217,15 +215,4 @@ test('any press ends the tour', async ({ lab, page }) => {
   await page.getByRole('heading', { level: 1 }).click();
   await expect(lab.at('tour')).toHaveText('Tour');
   await expect.poll(async () => (await status(page)).protections).toEqual(before);
-});
-
-test('the home page plays the tour from a recording, without a shop', async ({ lab, page }) => {
-  const calls: string[] = [];
-  page.on('request', (request) => request.url().includes('/api/') && calls.push(request.url()));
-  await lab.open('/');
-  // A place may be held for less time than passes between two looks from outside.
-  const reaches = (place: string): Promise<unknown> =>
-    page.waitForFunction((it: string) => document.querySelector(`[data-place="${it}"]`), place, { timeout: TOUR_MS_MAX });
-  for (const place of ['stock', 'lost', 'relay', 'dropped', 'ignored']) await reaches(place);
-  expect(calls).toEqual([]);
 });

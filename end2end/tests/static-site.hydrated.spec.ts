@@ -65,14 +65,11 @@ function deadLinks(path: string, html: string): string[] {
   });
 }
 
-test('the tour and a lesson play, and progress stays in the browser', async ({ page }) => {
+test('a lesson plays, and progress stays in the browser', async ({ page }) => {
   await open(page, `${BASE}/`);
   await expect(page.getByTestId('static-notice')).toContainText(/SQLite.*PostgreSQL/);
-  for (const place of ['stock', 'lost', 'relay', 'dropped', 'ignored']) {
-    await page.waitForFunction((it: string) => document.querySelector(`[data-place="${it}"]`), place, { timeout: TEST_MS_MAX });
-  }
   await page.emulateMedia({ reducedMotion: 'reduce' });
-  await page.getByTestId('open-lessons').click();
+  await page.getByTestId('open-learn').click();
   await arrives(page, `${BASE}/lessons/`);
   await page.getByTestId('path-next').click();
   await arrives(page, `${BASE}/lessons/lost-update/`);

@@ -33,27 +33,35 @@ async function follow(page: Page, name: string): Promise<void> {
 test.use({ viewport: { width: 1366, height: 650 } });
 test.afterEach(({ page }) => stopShop(page));
 
-test('every listed page has a strip, and every link of every strip has its way back', async ({ lab, page }) => {
-  const addresses = new Set<string>();
-  const lists = [['/lessons', '[data-testid=scene-list] a'], ['/lessons', 'h3 a[href^="/lessons/"]'], ['/exercises', 'h2 a'], ['/recipes', 'h2 a']] as const;
-  for (const [list, selector] of lists) {
-    await lab.open(list);
-    await expect(page.locator(selector).first()).toBeVisible();
-    for (const link of await page.locator(selector).all()) addresses.add((await link.getAttribute('href'))!);
-  }
-  const strips = new Map<string, Strip>();
-  for (const address of addresses) {
-    const strip = await stripOf(page, address);
-    strips.set(address, strip);
-    for (const target of Object.values(strip.links)) addresses.add(target);
-  }
-  for (const [address, { subject, present, links }] of strips) {
-    expect(links, address).not.toEqual({});
-    for (const [kind, target] of Object.entries(links)) {
-      expect(strips.get(target), `${address} to ${target}`).toMatchObject({ subject, present: kind, links: { [present]: address } });
+const PATHS: Record<string, (address: string) => string> = {
+  'the full path': (address) => address,
+  'the essentials': (address) => `${address}${address.includes('?') ? '&' : '?'}path=essentials`,
+};
+
+for (const [path, onPath] of Object.entries(PATHS)) {
+  test(`every listed page has a strip, and every link of every strip has its way back on ${path}`, async ({ lab, page }) => {
+    const addresses = new Set<string>();
+    const lists = [['/lessons', '[data-testid=scene-list] a'], ['/lessons', 'h3 a[href^="/lessons/"]'], ['/exercises', 'h2 a'], ['/recipes', 'h2 a']] as const;
+    for (const [list, selector] of lists) {
+      await lab.open(list);
+      await expect(page.locator(selector).first()).toBeVisible();
+      for (const link of await page.locator(selector).all()) addresses.add(onPath((await link.getAttribute('href'))!));
     }
-  }
-});
+    const strips = new Map<string, Strip>();
+    for (const address of addresses) {
+      const strip = await stripOf(page, address);
+      strips.set(address, strip);
+      for (const target of Object.values(strip.links)) addresses.add(target);
+    }
+    for (const [address, { subject, present, links }] of strips) {
+      expect(links, address).not.toEqual({});
+      expect(address.includes('path=essentials'), address).toBe(path === 'the essentials');
+      for (const [kind, target] of Object.entries(links)) {
+        expect(strips.get(target), `${address} to ${target}`).toMatchObject({ subject, present: kind, links: { [present]: address } });
+      }
+    }
+  });
+}
 
 test('one press leads from a scene to its exercise or its recipe, and one leads back', async ({ lab, page }) => {
   for (const scene of ['lost-update', 'late-event', 'retried-request', 'dual-write', 'relay-crash']) {
@@ -102,4 +110,16 @@ test('a subject that is unknown, or not of this page, is ignored', async ({ lab,
   await lab.open('/labs/outbox?subject=nothing');
   await expect(lab.at('break-it')).toBeVisible();
   await expect(lab.at('subject-links')).toHaveCount(0);
+});
+
+test('Edit and run and a lesson keep the essentials through a reload, and lead back to them', async ({ lab, page }) => {
+  await open(lab, 'scene=lost-update&path=essentials');
+  await lab.at('scene-edit').click();
+  await expect(lab.at('sql-verdict')).toContainText('units_left + units_sold is 2');
+  await page.reload();
+  await lab.isAwake();
+  await follow(page, 'Lesson');
+  await expect(lab.at('path-back')).toHaveAttribute('href', '/lessons?path=essentials');
+  await follow(page, 'Scene');
+  await expect(page).toHaveURL(/scene=lost-update&path=essentials$/);
 });

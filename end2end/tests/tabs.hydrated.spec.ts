@@ -1,15 +1,7 @@
 // Which shop a tab has after the browser has ended, duplicated or cached its page.
 import type { Page } from '@playwright/test';
 import { expect, test } from './lab.js';
-import { isLive, open, stopShop, systemPath } from './shop.js';
-
-function setHidden(page: Page, isHidden: boolean): Promise<void> {
-  return page.evaluate((value) => {
-    if (value) Object.defineProperty(document, 'hidden', { value, configurable: true });
-    else Reflect.deleteProperty(document, 'hidden');
-    document.dispatchEvent(new Event('visibilitychange', { bubbles: true }));
-  }, isHidden);
-}
+import { isLive, open, setHidden, stopShop, systemPath } from './shop.js';
 
 /** Opens the page with a copy of its tab's storage. The first page gets no `pagehide`. */
 async function openCopy(page: Page): Promise<Page> {

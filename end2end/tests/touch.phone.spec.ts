@@ -97,7 +97,8 @@ test('the words of the proof and what steps through it are on one screen', async
 
 test('two taps from home break a real row', async ({ lab }) => {
   await lab.open('/');
-  await lab.at('lab-concurrency').getByTestId('play-classic').tap();
+  await lab.at('open-labs').tap();
+  await lab.breakLink('concurrency').tap();
   await lab.page.waitForURL(/run=/);
   await lab.isAwake();
   await lab.ends();

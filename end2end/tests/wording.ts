@@ -108,7 +108,6 @@ export const WORDING = {
   noSuchRun: 'No such run',
   noSuchRunText: /no run at this address/,
   noSuchLesson: 'No such lesson',
-  allLabs: 'All labs',
   runNotHere: 'is not on this server',
   otherVersion: 'have different versions. Reload the page',
   noAnswer: 'The server did not answer',
