@@ -19,6 +19,8 @@ mod generated;
 mod grading;
 #[path = "exercises/guests.rs"]
 mod guests;
+#[path = "exercises/killed.rs"]
+mod killed;
 #[path = "exercises/levels.rs"]
 mod levels;
 #[path = "exercises/restart.rs"]

@@ -253,8 +253,8 @@ fn talks_allow_comments_case_and_full_urls() {
         assert!(response.contains("location: /labs/concurrency?strategy=optimistic\r\n"), "{response}");
     }
     let serve = [&SERVE[..], &["--playlist", "-"]].concat();
-    assert!(folder.run(&serve, talk.replace("/labs/", "//labs/"), 2).contains("stops[0].link"));
-    assert!(folder.run(&serve, talk.replace("LINK", "lnk"), 2).contains("stops[0]"));
+    assert!(folder.run(&serve, talk.replace("/labs/", "//labs/"), 2).contains("its link is"));
+    assert!(folder.run(&serve, talk.replace("LINK", "lnk"), 2).contains("stop 1, "));
     let doctor = [&["doctor"], &serve[..]].concat();
     assert!(folder.run(&doctor, talk.replace("optimistic", "optimistc"), 2).contains("mean optimistic?"));
 }

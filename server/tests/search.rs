@@ -7,6 +7,8 @@ use app::reference::search::index::{Document, documents};
 use app::reference::search::rank::search;
 use lab_runner::content::catalog::{Missing, catalog};
 use model::shop::comparison::QUESTIONS;
+use model::shop::incidents::INCIDENTS;
+use model::shop::scenes::SceneSpec;
 use regex::Regex;
 
 /// The least share of the reports, in per cent, whose symptom is the first result.
@@ -227,4 +229,23 @@ fn everyday_reports_find_their_problem_first() {
     ] {
         assert_eq!(found(query)[0], address, "{query}");
     }
+}
+
+#[test]
+fn every_page_is_found_by_its_title() {
+    let catalog = catalog(Missing::default());
+    let scenes = SceneSpec::all().map(|scene| (scene.title, format!("/dashboard?scene={}", scene.name)));
+    let incidents = INCIDENTS.iter().map(|incident| (incident.title, incident.address()));
+    let labs = catalog.labs.iter().map(|it| (it.title.as_str(), format!("/labs/{}", it.name)));
+    let lessons = catalog.lessons.iter().map(|it| (it.title.as_str(), format!("/lessons/{}", it.name)));
+    let challenges =
+        catalog.challenges.iter().map(|it| (it.title.as_str(), format!("/challenges/{}", it.name)));
+    let lists = ["Labs", "Runs", "Challenges", "Exercises", "Incidents", "Glossary"];
+    let lists = lists.map(|title| (title, format!("/{}", title.to_lowercase())));
+    let others = [("essentials", "/lessons?path=essentials".to_owned()), ("Learn", "/lessons".to_owned())];
+    let pages =
+        scenes.chain(incidents).chain(labs).chain(lessons).chain(challenges).chain(lists).chain(others);
+    let missed =
+        Vec::from_iter(pages.filter(|(title, address)| !found(title).iter().take(5).any(|it| it == address)));
+    assert_eq!(missed, []);
 }

@@ -15,6 +15,10 @@ mod client;
 mod comparisons;
 #[path = "shops/feed.rs"]
 mod feed;
+#[path = "shops/incidents.rs"]
+mod incidents;
+#[path = "shops/previews.rs"]
+mod previews;
 #[path = "shops/routes.rs"]
 mod routes;
 #[path = "shops/scenes.rs"]

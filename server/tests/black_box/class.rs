@@ -116,27 +116,19 @@ async fn talk_steps_forward_and_back() {
     let (server, code, teacher) = class().await;
     let list = server.send("GET /talk", &[(TEACHER, &teacher)], b"").await;
     assert!(list.body.contains("Lost &amp; found") && list.body.contains("&lt;b&gt;Say"), "{list:?}");
-    let go = async |to: &str, stop_number: &str| {
-        let cookies = format!("{TEACHER}={teacher}; interleave-talk={stop_number}");
-        let answer = server.send(&format!("GET /talk/{to}"), &[("Cookie", &cookies)], b"").await;
-        assert_eq!(answer.status, 303, "{answer:?}");
-        let stop_number = answer.header("set-cookie").split(['=', ';']).nth(1).unwrap().to_owned();
-        (answer.header("location").to_owned(), stop_number)
-    };
-    for (to, from, at, stop_number) in [
-        ("next", "", "/labs/concurrency", "1"),
-        ("next", "1", "/labs/outbox", "2"),
-        ("back", "2", "/labs/concurrency", "1"),
-        ("2", "1", "/labs/outbox", "2"),
-        ("99", "1", "/labs/outbox", "2"),
-    ] {
-        assert_eq!(go(to, from).await, (at.to_owned(), stop_number.to_owned()), "{to} from {from:?}");
-    }
     // At either end of the talk, the browser stays on its page and keeps its run.
-    for (to, stop_number) in [("next", "2"), ("back", "1"), ("back", "")] {
-        let cookies = format!("{TEACHER}={teacher}; interleave-talk={stop_number}");
-        let stays = server.send(&format!("GET /talk/{to}"), &[("Cookie", &cookies)], b"").await;
-        assert_eq!(stays.status, 204, "{to} from {stop_number:?}");
+    for (to, status, page) in [
+        ("back", 204, ""),
+        ("next", 303, "/labs/concurrency"),
+        ("back", 204, ""),
+        ("next", 303, "/labs/outbox"),
+        ("next", 204, ""),
+        ("back", 303, "/labs/concurrency"),
+        ("2", 303, "/labs/outbox"),
+        ("99", 303, "/labs/outbox"),
+    ] {
+        let answer = server.send(&format!("GET /talk/{to}"), &[(TEACHER, &teacher)], b"").await;
+        assert_eq!((answer.status, answer.header("location")), (status, page), "{to}");
     }
     assert_eq!(server.send("GET /talk/next", &[(JOIN, &code)], b"").await.status, 204);
     assert_eq!(Server::start().await.get("/talk/next").await.status, 204);
@@ -170,10 +162,10 @@ fn invalid_talk_error_names_file_and_stop() {
     let file = folder
         .file("talk.json", r#"{ "title": "T", "stops": [{ "title": "One", "link": "http://elsewhere" }] }"#);
     let error = Talk::read(&file).unwrap_err();
-    assert!(error.contains("talk.json") && error.contains("stops[0].link"), "{error}");
+    assert!(error.contains("talk.json") && error.contains("stop 1, "), "{error}");
     let asks = r#"{ "title": "T", "stops": [{ "title": "One", "link": "/lessons", "ask": true }] }"#;
     let error = Talk::read(&folder.file("asks.json", asks)).unwrap_err();
-    assert!(error.contains("stops[0].ask"), "{error}");
+    assert!(error.contains("ask is true"), "{error}");
     assert!(Talk::read(&folder.0.join("none.json")).is_err());
 }
 

@@ -44,3 +44,28 @@ fn doctor_names_the_line_of_a_malformed_exercise() {
 fn doctor_finds_a_stop_without_its_exercise() {
     check_workshop(EXERCISE, "/exercises/yours", 2, &["there is no exercise \"yours\""]);
 }
+
+#[test]
+fn doctor_names_each_stop_that_leads_nowhere() {
+    let dead = [
+        ("/room/brake", "no page"),
+        ("/exercises/lost-updat", "no exercise"),
+        ("/dashboard?sceen=lost-update", "no key \"sceen\""),
+        ("/dashboard?scene=fencing&side=9", "side"),
+        ("/dashboard?compare=strom", "strom"),
+        ("/lessons/lost-update?part=99", "part"),
+        ("/recipes/outbox/sql", "no page"),
+        ("/sql?example=none", "no example"),
+    ];
+    let folder = Folder::new();
+    let stops = dead.map(|(link, _)| serde_json::json!({ "title": "A stop", "link": link }));
+    let talk =
+        folder.file("talk.json", &serde_json::json!({ "title": "A talk", "stops": stops }).to_string());
+    let data = folder.0.join("data");
+    let arguments = ["doctor", "--listen", "127.0.0.1:0", "--data", show(&data), "--playlist", show(&talk)];
+    let printed = String::from_utf8(check(&arguments, 2, &[]).stdout).unwrap();
+    for ((link, cause), number) in dead.into_iter().zip(1..) {
+        let is_named = |line: &str| line.contains(&format!("stop {number} ")) && line.contains(cause);
+        assert!(printed.lines().any(is_named), "{link}: {printed}");
+    }
+}

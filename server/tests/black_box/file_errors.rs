@@ -62,7 +62,7 @@ fn doctor_finds_broken_talk_links() {
     let found = ["/", "/lessons/two-rows", "/compare?lab=outbox", "/runs/some-run", "/class#top"];
     let found = folder.file("found.json", &talk(&found));
     let doctor = |talk| ["doctor", "--listen", "127.0.0.1:0", "--playlist", talk];
-    let facts = ["/lessons/nothing", "/nowhere?present=1", "workload.buyers", "900", "prayer"];
+    let facts = ["there is no lesson \"nothing\"", "/nowhere?present=1", "workload.buyers is 900", "prayer"];
     transcript.check_lines(&doctor(show(&lost)), 2, &facts);
     check(&doctor(show(&found)), 0, &[]);
     insta::assert_snapshot!(transcript);

@@ -209,16 +209,15 @@ async fn talk_shows_the_result_before_moving_on() {
     let link = LINK.replace("%26", "&").replace("%25", "%");
     let stops = vec![stop("One", &link, true), stop("Two", "/lessons", false)];
     let room = Room::with(Some(Talk { title: "A talk".into(), stops })).await;
-    let go = async |to: &str, place: &str| {
-        let cookies = format!("{TEACHER}={}; interleave-talk={place}", room.teacher);
-        let answer = room.server.send(&format!("GET /talk/{to}"), &[("Cookie", &cookies)], b"").await;
+    let go = async |to: &str| {
+        let answer = room.server.send(&format!("GET /talk/{to}"), &[(TEACHER, &room.teacher)], b"").await;
         answer.header("location").to_owned()
     };
     let led = async || -> Option<String> {
         let response = room.server.send("GET /api/v1/follow", &[(JOIN, &room.code)], b"").await;
         response.json::<Followed>().page
     };
-    assert_eq!(go("next", "").await, "/vote");
+    assert_eq!(go("next").await, "/vote");
     assert_eq!(led().await.as_deref(), Some("/vote?follow=1"), "following screens show the vote");
     insta::assert_snapshot!(main_text(&room.voters_page("").await));
     room.vote(1, "it-breaks", "").await;
@@ -226,16 +225,15 @@ async fn talk_shows_the_result_before_moving_on() {
     assert!(led().await.is_some_and(|page| page.starts_with("/runs/")));
     let follows = room.server.send("GET /vote?follow=1", &[(JOIN, &room.code)], b"").await;
     assert_eq!((follows.status, follows.header("location")), (303, "/follow"), "and goes on to the run");
-    assert_eq!(go("next", "1").await, "/vote", "first the room sees who was right");
+    assert_eq!(go("next").await, "/vote", "first the room sees who was right");
     assert_eq!(led().await.as_deref(), Some("/vote?follow=1"));
-    assert_eq!(go("next", "1").await, "/lessons");
-    assert_eq!(go("back", "2").await, "/vote");
-    assert_eq!(go("back", "30").await, "/vote", "the cookie is from a longer talk");
+    assert_eq!(go("next").await, "/lessons");
+    assert_eq!(go("back").await, "/vote");
     assert!(room.teachers_page().await.contains(OUTCOME), "the answer is still there");
-    assert_eq!(go("1", "1").await, "/vote");
+    assert_eq!(go("again").await, "/vote");
     assert!(!room.teachers_page().await.contains(OUTCOME), "the vote starts anew");
     room.run().await;
-    assert_eq!(go("next", "1").await, "/lessons", "without votes there is no result page");
+    assert_eq!(go("next").await, "/lessons", "without votes there is no result page");
 }
 
 #[tokio::test]

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 use serde_json::{Value, json};
 use server::class::talk::Talk;
 
-use crate::client::{Folder, PATIENCE};
+use crate::client::Folder;
 use crate::sections;
 use crate::workshop::Workshop;
 
@@ -44,12 +44,6 @@ async fn class_begins_in_a_released_data_folder_and_survives_restarts() {
         second.send(&teacher, "GET /talk/next?desk", "").await;
     }
     join(&second, "Grace").await;
-    let is_saved = async {
-        while !fs::read_to_string(data.0.join(FILE)).unwrap().contains("Grace") {
-            tokio::task::yield_now().await;
-        }
-    };
-    tokio::time::timeout(PATIENCE, is_saved).await.unwrap();
     second.kill().await;
 
     let third = Workshop::without_postgres(&data, &[]).await;
@@ -136,7 +130,7 @@ async fn continue_released_class((stops, saves_title): (&str, bool), number: usi
     let phone = workshop.send(&workshop.guest(1), "GET /class", "").await;
     assert_eq!(phone.header("location"), activity_at(&today[index].link).1.unwrap_or_default(), "{title}");
     assert_eq!(phone.body.contains("name=\"guess\""), today[index].ask, "{title}");
-    workshop.send(&format!("{}; interleave-talk={number}", workshop.teacher), "GET /talk/next", "").await;
+    workshop.send(&workshop.teacher, "GET /talk/next", "").await;
     assert!(is_at((index + 1).min(today.len() - 1)).await, "the projector goes on from {title}");
     workshop.stop().await;
 }

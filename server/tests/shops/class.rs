@@ -196,7 +196,7 @@ async fn the_settings_in_a_talks_dashboard_links_are_checked() {
     };
     assert_eq!(problems("/dashboard?stock=row-lock&orders_per_s=0&store=sqlite&sale=1"), "");
     for (query, words) in [
-        ("dedup=yes", "none or inbox"),
+        ("dedup=yes", "none, inbox"),
         ("orders_per_s=2001", "from 0 to 2000"),
         ("broker=kafka", "embedded"),
         ("store=postgres", "PostgreSQL"),
@@ -206,4 +206,27 @@ async fn the_settings_in_a_talks_dashboard_links_are_checked() {
     }
     let sample = Talk::read(concat!(env!("CARGO_MANIFEST_DIR"), "/talks/an-hour.json").as_ref()).unwrap();
     assert_eq!(sample.problems(&catalog), [""; 0]);
+}
+
+#[tokio::test]
+async fn each_of_a_full_class_gets_a_ticket_or_sold_out() {
+    let room = Room::open().await;
+    let teacher = room.teacher();
+    for stock in ["optimistic", "single-writer"] {
+        let id = teacher
+            .create(&format!(
+                r#"{{"protections":{{"stock":"{stock}"}},"traffic":{{"orders_per_s":0,"attempts":2}}}}"#
+            ))
+            .await;
+        teacher
+            .act(&id, r#"{"kind":"flash-sale","tickets":20,"countdown_s":0,"payment_check_ms":100}"#)
+            .await;
+        let order = format!(r#"{{"product":"{}"}}"#, teacher.idle(&id).await.sale.unwrap().product);
+        let answers = join_all((0..200).map(async |_| room.guest().order(&id, &order).await)).await;
+        let (tickets, others): (Vec<_>, Vec<_>) = answers.iter().partition(|answer| answer.status == 201);
+        assert_eq!(tickets.len(), 20, "{stock}");
+        for answer in others {
+            refused(409, "sold-out", answer);
+        }
+    }
 }

@@ -192,7 +192,7 @@ async fn openapi_describes_every_parameter() {
             calls += 1;
         }
     }
-    assert_eq!(calls, 21);
+    assert_eq!(calls, 22);
     let text = document.to_string();
     for reference in text.split("\"$ref\":\"#").skip(1).filter_map(|rest| rest.split('"').next()) {
         assert!(document.pointer(reference).is_some(), "{reference}");
