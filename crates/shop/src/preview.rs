@@ -10,8 +10,10 @@ use super::{Shop, ShopError, Shops, detached};
 
 /// The most previews on one server. They do not count among [`crate::SHOPS_MAX`].
 pub const PREVIEWS_MAX: usize = 8;
-/// A preview without a watcher or a request for this long is stopped.
+/// A preview is stopped this long after its page has left, or its last request.
 pub const PREVIEW_UNWATCHED_MAX: Duration = Duration::from_secs(5);
+/// How long a preview waits for its page to connect, which is slow on a busy machine.
+const PAGE_WAIT_MAX: Duration = Duration::from_secs(30);
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 impl Shops {
@@ -31,7 +33,9 @@ impl Shops {
 
     async fn stop_once_unwatched(self, shop: Shop) {
         while self.is_preview(shop.id()) {
-            if shop.unwatched_for() >= Some(PREVIEW_UNWATCHED_MAX) {
+            if shop.audience().has_left_for(PREVIEW_UNWATCHED_MAX)
+                || shop.unwatched_for() >= Some(PAGE_WAIT_MAX)
+            {
                 return shop.stop().await;
             }
             sleep(LOOK_EVERY).await;
