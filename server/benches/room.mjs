@@ -3,7 +3,7 @@
 //   node server/benches/room.mjs TEACHERS_LINK [--guests 60] [--rounds 3] [--remote]
 //
 // With `--remote`, against `--playlist workshop`, it times the desk's presses until the projector shows them. Otherwise:
-// It times a join, a vote and a solution from the guest's request to the change on the teacher's page. Then it counts the
+// It times a join, a vote and a solution from the guest's request to the change on the teacher's page, and the votes of all guests at once. Then it counts the
 // frames of the teacher's dashboard, alone and while all guests submit at once. The guests are HTTP clients, each with the
 // room's websocket. It needs `npm ci` in end2end, clears the room first, and exits with 1 if a target is missed.
 import { randomBytes } from 'node:crypto';
@@ -139,8 +139,17 @@ async function measureWork(teacher, desk, guests) {
   await teacher.request.post('/room/ask', { form: { link: '/lessons/lost-update?part=1' } });
   const ballot = await (await fetch(new URL('/vote', link), { headers: { cookie: guests[0] } })).text();
   const [, question] = /name="question" value="(\d+)"/.exec(ballot);
-  const vote = (index) => post(guests[index], '/vote', new URLSearchParams({ question, guess: '2' }));
+  const vote = (index, guess = '2') => post(guests[index], '/vote', new URLSearchParams({ question, guess }));
   await timeEach(desk, 'a vote', vote, (count) => `${count} of ${guestCount} voted`);
+
+  const waits = [];
+  for (let round = 0; round < rounds; round++) {
+    const start = Date.now();
+    await Promise.all(guests.map((_, index) => vote(index, `${1 + (round % 2)}`).then(() => waits.push(Date.now() - start))));
+    await sleep(QUIET_MS);
+  }
+  const [p50, p95] = [0.5, 0.95].map((share) => percentile(waits, share));
+  report(p95 <= SHOWN_MS_MAX, `${guestCount} guests vote at once, and a vote is stored and confirmed: p50 ${p50} ms, p95 ${p95} ms`);
 
   await teacher.request.post('/room/assign', { form: { page: EXERCISE } });
   await timeEach(desk, 'a solution, with its grading', (index) => solve(guests[index]), (count) => `${count} of ${guestCount} solved`);
