@@ -1,5 +1,5 @@
 // The desk as a remote control: one key through a talk, presses in place, and a server that is lost.
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { AxeBuilder } from '@axe-core/playwright';
 import { type Page, type Route, expect, test as base } from '@playwright/test';
 import { Server } from './server.js';
@@ -11,8 +11,19 @@ type Class = { server: Server; desk: Page; projector: Page; phone: Page };
 const STEPS_MAX = 40;
 /** Longer than the server counts a projector as connected after a report. */
 const REPORT_EXPIRED_MS = 5_000;
+const PROJECTORS = [
+  { width: 1920, height: 1080 },
+  { width: 1280, height: 720 },
+];
 
 const stopsOf = (talk: string): Stop[] => JSON.parse(readFileSync(new URL(`../../server/talks/${talk}.json`, import.meta.url), 'utf8')).stops;
+
+/** Writes a talk with these stops, and returns its file. */
+function talkOf(...stops: Stop[]): string {
+  const file = base.info().outputPath('talk.json');
+  writeFileSync(file, JSON.stringify({ title: 'A talk', stops }));
+  return file;
+}
 
 const test = base.extend<{ openClass: (talk: string) => Promise<Class> }>({
   openClass: async ({ browser, page: desk }, use): Promise<void> => {
@@ -66,8 +77,24 @@ async function expectFinished({ phone, projector }: Class, { ask, link }: Stop):
     await expect(projector.locator('.is-oversold')).toHaveCount(link.includes('stock=none') ? 1 : 0);
   } else if (link.includes('scene=')) {
     await expect(projector.locator('.shop-head[data-tone=good]')).toContainText('Next stop');
+  } else if (link.includes('compare=')) {
+    await expect(projector.getByTestId('comparison-measure')).toHaveText('Measure again');
   } else if (link.includes('dedup=')) {
     await expect(projector.getByTestId('protection-dedup')).toBeChecked();
+  }
+}
+
+/** Checks at each size of a projector that the page has no site header, and nothing to scroll. */
+async function expectSlide(projector: Page): Promise<void> {
+  await expect(projector.locator('body > header')).toBeHidden();
+  for (const size of PROJECTORS) {
+    await projector.setViewportSize(size);
+    const overflow = (): Promise<number> =>
+      projector.locator('html, .plain-body > *, dialog[open], dialog[open] > *').evaluateAll((boxes) => {
+        const scrollable = boxes.filter((box) => box.matches('html') || getComputedStyle(box).overflowY !== 'visible');
+        return Math.max(...scrollable.flatMap((box) => [box.scrollHeight - box.clientHeight, box.scrollWidth - box.clientWidth]));
+      });
+    await expect.poll(overflow, `overflow at ${size.width} px`).toBeLessThanOrEqual(1);
   }
 }
 
@@ -90,6 +117,7 @@ async function walk(screens: Class, stops: Stop[]): Promise<void> {
     await test.step(stop.title, async () => {
       await desk.keyboard.press('PageDown');
       await check(stop, index + 1);
+      await expectSlide(projector);
       if (stop.ask) {
         await phone.locator('.ballot button').first().click();
         await expect(desk.getByTestId('room-count')).toHaveText('1 of 1 voted');
@@ -102,18 +130,19 @@ async function walk(screens: Class, stops: Stop[]): Promise<void> {
         await check(stop, index + 1);
       }
       await expectFinished(screens, stop);
+      await expectSlide(projector);
       expect(await desk.evaluate(() => document.documentElement.scrollHeight)).toBe(650);
     });
   }
   await expect(phone.getByTestId('room-homework')).toBeVisible();
 }
 
-test('PageDown on the desk walks the short talk', async ({ openClass }) => {
+test('PageDown on the desk walks the short talk, whose stops are slides', async ({ openClass }) => {
   test.setTimeout(300_000);
   await walk(await openClass('short'), stopsOf('short'));
 });
 
-test('PageDown on the desk walks the workshop', async ({ openClass }) => {
+test('PageDown on the desk walks the workshop, whose stops are slides', async ({ openClass }) => {
   test.setTimeout(600_000);
   await walk(await openClass('workshop'), stopsOf('workshop'));
 });
@@ -131,7 +160,28 @@ test('without a class, the keys of the projector run the talk', async ({ page })
   try {
     await page.goto(`${server.url}/talk`);
     for (const index of stopsOf('short').keys()) await pressUntil('PageDown', index + 1);
-    for (const stop of [5, 4, 3, 2, 1]) await pressUntil('PageUp', stop);
+    for (const stop of [6, 5, 4, 3, 2, 1]) await pressUntil('PageUp', stop);
+  } finally {
+    await server.stop();
+  }
+});
+
+test('without a class, a restart keeps the stop and says that the shop is new', async ({ page }) => {
+  let server = await Server.start(['--no-temporary-postgres', '--playlist', 'short']);
+  const position = page.getByTestId('talk-position');
+  try {
+    await page.goto(`${server.url}/talk/2`);
+    await expect(page.getByTestId('dashboard')).toHaveAttribute('data-phase', 'live');
+    await server.signal('SIGKILL');
+    await expect(page.getByTestId('room-connection')).toHaveAttribute('data-state', 'lost');
+    server = await server.restart();
+    await expect(page.getByTestId('room-connection')).toContainText('the shop has started anew');
+    await expect(position).toContainText('Stop 2 ');
+    await page.goto(`${server.url}/talk`);
+    await page.getByTestId('talk-resume').click();
+    await expect(position).toContainText('Stop 2 ');
+    await page.getByTestId('slide-restart').click();
+    await expect(position).toContainText('Stop 1 ');
   } finally {
     await server.stop();
   }
@@ -140,12 +190,12 @@ test('without a class, the keys of the projector run the talk', async ({ page })
 test('the desk delivers, switches, shows the code and asks in place', async ({ openClass }) => {
   test.slow();
   const { desk, phone, projector } = await openClass('short');
-  await jump(desk, 3);
+  await jump(desk, 4);
   await desk.getByTestId('room-projector').click();
   await expect(desk.getByTestId('room-connection')).toContainText('already open');
   for (const version of [3, 1, 2]) await desk.getByTestId(`room-deliver-${version}`).click();
   await expect(projector.getByTestId('deliver-verdict')).toHaveAttribute('data-broken', 'true');
-  await jump(desk, 5);
+  await jump(desk, 6);
   await desk.getByTestId('room-protection-publishing').click();
   await expect(projector.getByTestId('protection-publishing')).not.toBeChecked();
   await desk.getByTestId('room-protection-stock').click();
@@ -163,8 +213,8 @@ test('the desk delivers, switches, shows the code and asks in place', async ({ o
   await expect(desk.getByRole('dialog')).toBeHidden();
 
   await desk.getByRole('link', { name: 'Talk', exact: true }).click();
-  await desk.getByRole('dialog').getByRole('link', { name: /^6/ }).click();
-  await expectReady(desk, 6);
+  await desk.getByRole('dialog').getByRole('link', { name: /^7/ }).click();
+  await expectReady(desk, 7);
   await desk.getByRole('link', { name: 'Invite to Buy' }).click();
   await expect(projector).toHaveURL(/\/room\/buy$/);
 });
@@ -178,7 +228,7 @@ async function step(desk: Page, label: RegExp): Promise<void> {
 test('a sale oversells after its only guest has bought a ticket', async ({ openClass }) => {
   test.slow();
   const { desk, phone, projector } = await openClass('short');
-  await jump(desk, 1);
+  await jump(desk, 2);
   await desk.keyboard.press('PageDown');
   await expect(phone.getByTestId('sale-headline')).toContainText('Buy now', { timeout: 30_000 });
   await phone.getByTestId('buy').click();
@@ -187,10 +237,78 @@ test('a sale oversells after its only guest has bought a ticket', async ({ openC
   await expect(projector.locator('.is-oversold')).toBeVisible();
 });
 
+test('a reload keeps the receipt, until the desk runs the stop again', async ({ openClass }) => {
+  const { desk, phone, projector } = await openClass('short');
+  await jump(desk, 2);
+  await expect(projector.getByTestId('slide-headline')).toHaveText('Flash sale');
+  await step(desk, /Start countdown/);
+  await phone.getByTestId('buy').click();
+  await expect(phone.getByTestId('receipt')).toContainText('You got a ticket');
+  await phone.reload();
+  await expect(phone.getByTestId('receipt')).toContainText('You got a ticket');
+  await expect(phone.getByTestId('buy')).toBeDisabled();
+
+  await desk.getByTestId('room-again').click();
+  await step(desk, /Start countdown/);
+  await expect(phone.getByTestId('buy')).toBeEnabled();
+  await expect(phone.getByTestId('receipt')).toBeEmpty();
+});
+
+test('a finished vote stays, until the desk runs its stop again', async ({ openClass }) => {
+  const { desk, phone, projector } = await openClass('workshop');
+  await jump(desk, 8);
+  await phone.locator('.ballot button').first().click();
+  await expect(desk.getByTestId('room-count')).toHaveText('1 of 1 voted');
+  // A full disk refuses the first run.
+  const refusal = { status: 507, json: { detail: 'The disk is full.' } };
+  await projector.route(/\/room\/run/, (route) => route.fulfill(refusal), { times: 1 });
+  await step(desk, /run it/);
+  await expect(projector.getByTestId('room-connection')).toHaveText('The disk is full.');
+  for (const label of [/run it/, /who was right/]) await step(desk, label);
+  await expect(projector.locator('.came-out')).toBeVisible();
+  for (const stop of [5, 8]) await jump(desk, stop);
+  await expect(projector.getByRole('heading')).toHaveText('Who was right?');
+  await expect(phone.locator('.own-vote[data-right]')).toBeVisible();
+
+  await desk.getByTestId('room-again').click();
+  await expect(desk.getByTestId('room-count')).toHaveText('0 of 1 voted');
+  await expect(phone.locator('.ballot')).toBeVisible();
+});
+
+test("PageDown plays a lesson's scene, and then its fix", async ({ openClass }) => {
+  const { desk, projector } = await openClass(talkOf({ title: 'Lesson', link: '/lessons/lost-update?present=1' }));
+  await jump(desk, 1);
+  await step(desk, /Two customers buy/);
+  await expect(projector.getByTestId('lesson-scene')).toContainText('both wrote 9');
+  await expectSlide(projector);
+  await step(desk, /Optimistic locking/);
+  await expect(projector.getByTestId('lesson-scene')).toContainText('Conflict');
+  await expect(desk.getByTestId('room-step')).toContainText('None left');
+});
+
+test("a lab's vote keeps its question on the screen, and its late result interrupts no later stop", async ({ openClass }) => {
+  const lab = { title: 'Lab', link: '/labs/concurrency?strategy=unprotected&schedule=seeded', ask: true };
+  const { desk, phone, projector, server } = await openClass(talkOf(lab, { title: 'Break', link: '/room/break' }, { title: 'End', link: '/room/ending' }));
+  await jump(desk, 1);
+  await expect(projector.locator('.question')).toBeInViewport({ ratio: 1 });
+  const question = await projector.locator('.question').innerText();
+  await phone.locator('.ballot button').first().click();
+  await expect(desk.getByTestId('room-count')).toHaveText('1 of 1 voted');
+  await step(desk, /run it/);
+  await expect(projector.locator('[data-run-state=running]')).toBeVisible();
+  await expect(projector.getByTestId('slide-headline')).toHaveText(question);
+  await expect(projector.getByTestId('slide-headline')).toBeInViewport({ ratio: 1 });
+
+  await jump(desk, 2);
+  await expect.poll(async () => (await desk.request.get(`${server.url}/vote`)).text(), { timeout: 90_000 }).toContain('Who was right?');
+  await step(desk, /Next stop/);
+  await expectReady(desk, 3);
+});
+
 test('a question returns to its stop, and the ending counts no tasks', async ({ openClass }) => {
   test.slow();
   const { desk, phone, projector } = await openClass('short');
-  await jump(desk, 4);
+  await jump(desk, 5);
   await desk.getByRole('link', { name: 'Ask the class' }).click();
   await desk.getByRole('dialog').getByRole('listitem').getByRole('button').first().click();
   await phone.locator('.ballot button').first().click();
@@ -199,11 +317,11 @@ test('a question returns to its stop, and the ending counts no tasks', async ({ 
   await expect(projector.locator('[data-run-state=finished]')).toBeVisible({ timeout: 60_000 });
   await step(desk, /who was right/);
   await expect(phone.locator('.own-vote')).toBeVisible();
-  await step(desk, /Back to stop 4/);
+  await step(desk, /Back to stop 5/);
   await expect(projector).toHaveURL(/scene=dual-write/);
-  await expectPhoneAt(phone, stopsOf('short')[3]!);
+  await expectPhoneAt(phone, stopsOf('short')[4]!);
 
-  await jump(desk, 6);
+  await jump(desk, 7);
   await expect(desk.getByTestId('room-step')).toContainText('None left');
   await expect(phone.getByTestId('room-score')).toHaveText(/^You were right in \d of 1 votes\.$/);
   await expect(projector.locator('.ending')).not.toContainText('each task');
@@ -222,7 +340,7 @@ test('presses that come before the shop has answered do not spoil a race', async
     }
     await route.continue();
   });
-  await jump(desk, 2);
+  await jump(desk, 3);
   await expect(desk.getByTestId('room-race-step-2')).toHaveText('Buyer 2: Read');
   await expect(projector.getByTestId('dashboard')).toHaveAttribute('data-play', 'ready');
   for (const steps of ['1', '2', '3', '4']) {
@@ -235,7 +353,7 @@ test('presses that come before the shop has answered do not spoil a race', async
   await expect(projector.getByTestId('scene-failure')).toBeHidden();
 });
 
-test('only the teacher steps, and double presses keep the screens together', async ({ openClass }) => {
+test('only the teacher steps, and a double click moves one stop', async ({ openClass }) => {
   const { desk, phone, projector, server } = await openClass('workshop');
   const stops = stopsOf('workshop');
   expect((await phone.request.post(`${server.url}/room/press`, { form: { control: 'step' } })).status()).toBe(403);
@@ -243,12 +361,10 @@ test('only the teacher steps, and double presses keep the screens together', asy
   for (const button of ['room-step', 'room-next']) {
     await jump(desk, 5);
     await desk.getByTestId(button).dblclick();
-    await expect(async () => {
-      const number = Number(await desk.locator('.stops [aria-current] span').innerText());
-      expect([6, 7]).toContain(number);
-      expect(await projector.getByTestId('talk-position').innerText()).toContain(`Stop ${number} `);
-      await expectPhoneAt(phone, stops[number - 1]!);
-    }).toPass();
+    await expectReady(desk, 6);
+    await expectPhoneAt(phone, stops[5]!);
+    await expect(desk.locator('.stops [aria-current] span')).toHaveText('6');
+    await expect(projector.getByTestId('talk-position')).toContainText('Stop 6 ');
   }
   await jump(desk, 12);
   await projector.close();
@@ -292,14 +408,14 @@ test('a frozen server counts as lost, and a sale gets a new shop after a restart
   test.slow();
   const screens = await openClass('short');
   const { desk, phone, projector } = screens;
-  await jump(desk, 1);
+  await jump(desk, 2);
   const shop = await projector.getByTestId('dashboard').getAttribute('data-system');
   await screens.server.signal('SIGSTOP');
   await expectConnection(screens, 'lost').finally(() => screens.server.signal('SIGCONT'));
   await expectConnection(screens, 'connected');
   screens.server = await screens.server.restart();
   await expect(projector.locator('[data-phase=live]')).not.toHaveAttribute('data-system', shop!, { timeout: 60_000 });
-  await expectReady(desk, 1);
+  await expectReady(desk, 2);
   await desk.keyboard.press('PageDown');
   await expect(phone.getByTestId('sale-headline')).toContainText('Buy now');
 });
@@ -308,7 +424,7 @@ test('after a restart, a sale that had begun is not open yet, and a question is 
   test.slow();
   const screens = await openClass('short');
   const { desk, phone } = screens;
-  await jump(desk, 1);
+  await jump(desk, 2);
   await desk.keyboard.press('PageDown');
   await expect(phone.getByTestId('sale-headline')).toContainText('Buy now', { timeout: 30_000 });
   await screens.server.halt();

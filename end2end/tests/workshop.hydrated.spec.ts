@@ -14,7 +14,7 @@ const LAPTOP = { width: 1440, height: 900 };
 /** A busy machine slows a grade. */
 const GRADED_MS_MAX = 120_000;
 /** The right answers to the workshop's questions, in order. */
-const ANSWERS = ['Two', 'placed', '2000 cents', 'It is skipped, and never charged', 'Nothing', 'Twice'];
+const ANSWERS = ['Two', 'placed', '2000 cents', 'Nothing', 'Twice'];
 /** The elements that give an answer away. */
 const RESULTS = '.came-out, .has-verdict, .scene-lesson, .timeline-chip[data-cause], [data-testid=timeline-anomaly], [data-testid=challenge-outcome], [data-testid=incident-verdict][data-solved]';
 
@@ -354,7 +354,6 @@ test('a teacher and five guests go through the whole workshop', async ({ browser
     await expect(projector.getByTestId('sale-holders')).toContainText('<b>Ada</b>');
     await projector.getByTestId('sale-explain').click();
     await expect(projector.getByTestId('sale-stock')).toContainText('lost');
-    await expect(projector.getByTestId('stage-caption')).toBeVisible();
 
     await room.next(3);
     await vote(room, answers.shift()!);
@@ -397,7 +396,7 @@ test('a teacher and five guests go through the whole workshop', async ({ browser
       if (link.startsWith('/dashboard')) await expect(projector.getByTestId('dashboard')).toHaveAttribute('data-phase', 'live');
     }
 
-    await expect(room.guests[1]!.getByTestId('room-score')).toHaveText('You solved 6 of 6 tasks. You were right in 6 of 6 votes.');
+    await expect(room.guests[1]!.getByTestId('room-score')).toHaveText('You solved 6 of 6 tasks. You were right in 5 of 5 votes.');
     await Promise.all([projector, room.guests[1]!].map(expectAccessible));
     const { guests } = await (await desk.request.get('/api/v1/room')).json();
     const solved = ['small-steps', 'inbox', 'lost-update', 'out-of-order', 'outbox', 'two-parcels'];
@@ -453,10 +452,15 @@ const USES: Record<string, (room: Room, phone: Page) => Promise<void>> = {
 
 /** Jumps from the desk to each of these kinds of stop in turn, and uses it. */
 async function jumpThrough(browser: Browser, kinds: string[]): Promise<void> {
-  const jump = async (room: Room, phone: Page, kind: string): Promise<void> => {
+  const jump = async (room: Room, phone: Page, kind: string, isReturn: boolean): Promise<void> => {
     const { desk, projector } = room;
     await room.isListening();
     await Promise.all([projector.waitForEvent('load'), desk.goto(`/talk/${KINDS.indexOf(kind) + 1}?desk`)]);
+    if (kind === 'vote' && isReturn) {
+      await expect(projector.locator('.came-out')).toBeVisible();
+      await room.isListening();
+      await Promise.all([projector.waitForEvent('load'), desk.getByTestId('room-again').click()]);
+    }
     if (projector.url().includes('/dashboard')) {
       await expect(projector.getByTestId('dashboard')).toHaveAttribute('data-phase', 'live');
       if (kind !== 'sale') await expect(phone.getByRole('heading', { level: 1 })).toHaveText(kind);
@@ -468,7 +472,7 @@ async function jumpThrough(browser: Browser, kinds: string[]): Promise<void> {
   const walk = async (room: Room): Promise<void> => {
     const phone = await room.join('Ada');
     for (const [index, kind] of kinds.entries()) {
-      await test.step(`${kinds[index - 1] ?? 'start'} to ${kind}`, () => jump(room, phone, kind));
+      await test.step(`${kinds[index - 1] ?? 'start'} to ${kind}`, () => jump(room, phone, kind, kinds.indexOf(kind) < index));
     }
   };
   await withRoom(browser, walk, KINDS_FILE);
