@@ -252,6 +252,12 @@ test('a reload keeps the receipt, until the desk runs the stop again', async ({ 
   await step(desk, /Start countdown/);
   await expect(phone.getByTestId('buy')).toBeEnabled();
   await expect(phone.getByTestId('receipt')).toBeEmpty();
+
+  // A reload comes before the response.
+  await phone.route(/\/orders$/, () => {});
+  await phone.getByTestId('buy').click();
+  await phone.reload();
+  await expect(phone.getByTestId('receipt')).toContainText('may have been placed');
 });
 
 test('a finished vote stays, until the desk runs its stop again', async ({ openClass }) => {

@@ -14,6 +14,8 @@ use crate::platform::reactive::{effect, flag, piece_when, text};
 use crate::ui::widgets::Button;
 
 const SHOP: &str = "Shop";
+/// The receipt if a reload or a broken connection came before the shop's response.
+const NO_RESPONSE: &str = "No response came. Your order may have been placed.";
 
 /// Renders the customer's view.
 pub fn page(shop: Shop) -> AnyView {
@@ -53,6 +55,12 @@ struct Receipt {
     sentence: String,
 }
 
+impl Receipt {
+    fn store(&self) {
+        storage::set(storage::RECEIPT, &serde_json::to_string(self).unwrap_or_default());
+    }
+}
+
 /// Renders the nickname field, the Buy button and the receipt.
 pub fn form(connection: ShopConnection, status: LiveStatus) -> AnyView {
     let nickname = RwSignal::new(storage::get(storage::NICKNAME).unwrap_or_default());
@@ -77,13 +85,17 @@ pub fn form(connection: ShopConnection, status: LiveStatus) -> AnyView {
         let product = ticket.clone().map(|(product, _)| product);
         let order = OrderRequest { product, customer: (!name.is_empty()).then_some(name) };
         is_busy.set(true);
+        let waiting =
+            Receipt { shop: id.clone(), ticket, is_placed: false, sentence: NO_RESPONSE.to_owned() };
+        waiting.store();
         spawn_local(async move {
             let (is_placed, sentence) = match shops::order(&id, &order).await {
-                Ok(placed) => (true, placed_text(&placed, ticket.is_some())),
+                Ok(placed) => (true, placed_text(&placed, waiting.ticket.is_some())),
+                Err(failure) if failure.status == 0 => (false, NO_RESPONSE.to_owned()),
                 Err(failure) => (false, failure.detail),
             };
-            let receipt = Receipt { shop: id, ticket, is_placed, sentence };
-            storage::set(storage::RECEIPT, &serde_json::to_string(&receipt).unwrap_or_default());
+            let receipt = Receipt { is_placed, sentence, ..waiting };
+            receipt.store();
             last.try_set(Some(receipt));
             is_busy.try_set(false);
         });
