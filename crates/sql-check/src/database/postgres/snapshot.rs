@@ -21,6 +21,8 @@ const ROW_OVERHEAD: usize = 12;
 const FAILED_ROWS_MAX: usize = 16;
 /// Without statistics every sequence is restored after each run. With more than these, the statistics are cheaper.
 const COUNTED_SEQUENCES_MAX: usize = 16;
+/// The statements of a restore that are prepared. Each set of written tables needs two.
+const PREPARED_MAX: usize = 64;
 
 /// The value of `tgenabled` and its like that fires on this connection, besides `A`.
 const FIRES: &str =
@@ -76,6 +78,14 @@ struct Table {
     must_compact: bool,
 }
 
+impl Table {
+    /// Whether its page may have no room for another run.
+    fn is_crowded(&self) -> bool {
+        let needed = self.versions + self.rows + 2 * self.written_max;
+        self.must_compact || needed * (self.row_bytes + ROW_OVERHEAD) > PAGE_BYTES_MAX
+    }
+}
+
 /// Totals of writes to each table, of uses of each sequence, and of writes to everything else.
 #[derive(Default)]
 struct Counters {
@@ -110,6 +120,8 @@ pub(crate) struct Snapshot {
     pause_log: Option<String>,
     /// The caller counts all writes, and the statistics are not read.
     is_counted: bool,
+    /// The statements that the keeper has prepared, each under its index.
+    prepared: Vec<String>,
 }
 
 impl Snapshot {
@@ -405,27 +417,27 @@ impl Snapshot {
         if self.checks_keys {
             chosen = self.with_referrers(chosen, |table| table.rows > 0);
         }
-        let crowded = self.delete(keeper, &chosen).await?;
-        if !crowded.is_empty() {
-            keeper.query(&self.commit(&chosen)).await?;
-            let Some(emptied) = self.compact(scratch, keeper, crowded, &chosen).await? else {
-                return Ok(None);
-            };
-            emptied.iter().for_each(|index| self.tables[*index].versions = 0);
-            chosen.extend(emptied);
-            keeper.query(&self.begin(&chosen)).await?;
+        for index in &chosen {
+            let table = &mut self.tables[*index];
+            table.written_max = table.written_max.max(table.written);
+            table.versions += table.written;
         }
-        // One statement for all tables, so that foreign keys are checked only at its end.
-        let fills = chosen
-            .iter()
-            .filter_map(|index| Some(format!("i{index} as ({})", self.tables[*index].fill.as_ref()?)));
-        let mut sql = join(fills, ", ");
-        if !sql.is_empty() {
-            sql = format!("with {sql} select;");
+        if !self.refill_at_once(keeper, &chosen, between).await? {
+            let delete = self.delete(&chosen);
+            let crowded = self.crowded(&chosen, &keeper.query(&delete).await?.concat());
+            if !crowded.is_empty() {
+                keeper.query(&self.commit(&chosen)).await?;
+                let Some(emptied) = self.compact(scratch, keeper, crowded, &chosen).await? else {
+                    return Ok(None);
+                };
+                emptied.iter().for_each(|index| self.tables[*index].versions = 0);
+                chosen.extend(emptied);
+                keeper.query(&self.begin(&chosen)).await?;
+            }
+            let (switch_off, fill) = (self.switch(&undone, |(off, _)| off), self.fill(&chosen));
+            chosen.extend(undone);
+            keeper.query(&format!("{switch_off}{between}{fill}{}", self.commit(&chosen))).await?;
         }
-        let switch_off = self.switch(&undone, |(off, _)| off);
-        chosen.extend(undone);
-        keeper.query(&format!("{switch_off}{between}{sql}{}", self.commit(&chosen))).await?;
         for index in &chosen {
             let table = &mut self.tables[*index];
             table.versions += table.rows;
@@ -434,12 +446,28 @@ impl Snapshot {
         Ok(Some(chosen))
     }
 
-    /// Begins a transaction and deletes all rows. Returns the tables that may have no room for another run.
-    async fn delete(
+    /// Refills in one round trip, unless a table is known to be crowded. Tells whether that was enough: the deleted rows
+    /// may be larger than all earlier ones.
+    async fn refill_at_once(
         &mut self,
         keeper: &mut Connection,
         chosen: &BTreeSet<usize>,
-    ) -> Result<BTreeSet<usize>, Failure> {
+        between: &str,
+    ) -> Result<bool, Failure> {
+        if !self.is_counted
+            || self.always_compacts
+            || chosen.iter().any(|index| self.tables[*index].is_crowded())
+        {
+            return Ok(false);
+        }
+        let delete = self.delete(chosen);
+        let fill = format!("{between}{}{}", self.fill(chosen), self.commit(chosen));
+        let sizes = keeper.query_pair([&delete, &fill]).await?.concat();
+        Ok(self.crowded(chosen, &sizes).is_empty())
+    }
+
+    /// The SQL that begins a transaction and deletes all rows. It returns each table's largest row and its pages.
+    fn delete(&mut self, chosen: &BTreeSet<usize>) -> String {
         let mut sql = self.begin(chosen);
         for index in chosen {
             let table = &mut self.tables[*index];
@@ -458,24 +486,50 @@ impl Snapshot {
                 let oid = &self.tables[*index].oid;
                 format!("(select max(bytes) from d{index}), pg_relation_size({oid}) / {PAGE_BYTES}")
             });
-            sql.push_str(&format!("with {} select {}", join(deletes, ", "), join(sizes, ", ")));
+            let delete = format!("with {} select {};", join(deletes, ", "), join(sizes, ", "));
+            sql.push_str(&self.planned_once(delete));
         }
+        sql
+    }
+
+    /// One statement that copies the rows of all these tables back, so that foreign keys are checked only at its end.
+    fn fill(&mut self, chosen: &BTreeSet<usize>) -> String {
+        let fills = chosen
+            .iter()
+            .filter_map(|index| Some(format!("i{index} as ({})", self.tables[*index].fill.as_ref()?)));
+        let fills = join(fills, ", ");
+        if fills.is_empty() { fills } else { self.planned_once(format!("with {fills} select;")) }
+    }
+
+    /// Runs a statement as a prepared one, because planning it takes longer than running it. The result must be sent.
+    fn planned_once(&mut self, sql: String) -> String {
+        if let Some(index) = self.prepared.iter().position(|known| *known == sql) {
+            return format!("execute interleave_restore_{index};");
+        }
+        let index = self.prepared.len();
+        if !self.is_counted || index == PREPARED_MAX {
+            return sql;
+        }
+        let first_use =
+            format!("prepare interleave_restore_{index} as {sql} execute interleave_restore_{index};");
+        self.prepared.push(sql);
+        first_use
+    }
+
+    /// Takes the result of [`Self::delete`], and returns the tables that may have no room for another run.
+    fn crowded(&mut self, chosen: &BTreeSet<usize>, sizes: &[String]) -> BTreeSet<usize> {
         let mut crowded = BTreeSet::new();
-        let sizes = keeper.query(&sql).await?.concat();
         for (index, [bytes, pages]) in chosen.iter().zip(sizes.as_chunks().0) {
             let table = &mut self.tables[*index];
             table.row_bytes = table.row_bytes.max(bytes.parse().unwrap_or_default());
-            table.written_max = table.written_max.max(table.written);
-            table.versions += table.written;
-            let needed = table.versions + table.rows + 2 * table.written_max;
-            let is_full = needed * (table.row_bytes + ROW_OVERHEAD) > PAGE_BYTES_MAX;
             // Inserts at the same moment may each add a page. The order of new rows then depends on their connections.
             let has_spread = self.pause_log.is_some() && pages.parse().is_ok_and(|pages: usize| pages > 1);
-            if std::mem::take(&mut table.must_compact) || self.always_compacts || is_full || has_spread {
+            if table.is_crowded() || self.always_compacts || has_spread {
                 crowded.insert(*index);
             }
+            table.must_compact = false;
         }
-        Ok(crowded)
+        crowded
     }
 
     /// Frees the dead rows of emptied tables, and returns the tables that have no pages now.

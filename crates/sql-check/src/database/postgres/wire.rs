@@ -117,6 +117,21 @@ impl Connection {
         patiently(self.execute(sql, Keep::Table)).await?.strings()
     }
 
+    /// Runs two of our own queries in one round trip, and returns the rows of the first. Both must succeed.
+    pub(super) async fn query_pair(&mut self, sql: [&str; 2]) -> Result<Vec<Vec<String>>, Failure> {
+        let exchange = async {
+            let (mut first, mut second) = (Answer::default(), Answer::default());
+            self.send_queries(&sql).await?;
+            self.read_answer(Keep::Table, &mut first).await?;
+            self.status = None;
+            self.read_answer(Keep::Nothing, &mut second).await?;
+            Ok::<_, io::Error>((first, second))
+        };
+        let (first, second) = patiently(async { exchange.await.map_err(lost) }).await?;
+        let rows = first.strings()?;
+        second.strings().map(|_| rows)
+    }
+
     pub(crate) async fn report_writes(&mut self) -> Result<(), Failure> {
         if self.reports_writes {
             self.query(REPORT_WRITES).await?;
@@ -142,16 +157,21 @@ impl Connection {
                 self.record(Event::Closed, 0).map_err(|error| Failure::Engine(error.to_string()))?;
                 Ok(answer)
             }
-            Err(error) => {
-                let cause = answer.error.map_or_else(|| error.to_string(), |last| last.to_string());
-                Err(Failure::Engine(format!("The connection to PostgreSQL was lost: {cause}.")))
-            }
+            Err(error) => Err(answer.error.map_or_else(|| lost(error), lost)),
         }
     }
 
     async fn exchange(&mut self, sql: &str, keep: Keep, answer: &mut Answer) -> io::Result<()> {
+        self.send_queries(&[sql]).await?;
+        self.read_answer(keep, answer).await
+    }
+
+    async fn send_queries(&mut self, queries: &[&str]) -> io::Result<()> {
         self.status.take().ok_or_else(|| io::Error::other("an earlier query was cut off"))?;
-        self.send(|buffer| frontend::query(sql, buffer)).await?;
+        self.send(|buffer| queries.iter().try_for_each(|sql| frontend::query(sql, buffer))).await
+    }
+
+    async fn read_answer(&mut self, keep: Keep, answer: &mut Answer) -> io::Result<()> {
         let (mut types, mut has_rows, mut recorded) = (Vec::new(), false, 0);
         loop {
             let event = match self.receive().await? {
@@ -228,6 +248,10 @@ impl Connection {
         }
         Ok(())
     }
+}
+
+fn lost(cause: impl std::fmt::Display) -> Failure {
+    Failure::Engine(format!("The connection to PostgreSQL was lost: {cause}."))
 }
 
 fn notification(body: &NotificationResponseBody) -> io::Result<Event> {
