@@ -17,7 +17,7 @@ use crate::limits::{CALLS_MAX, waits};
 use crate::report::STUCK_INVARIANT;
 use crate::report::doubt::{Doubt, Reason, Stall};
 use crate::step::ids::{ActorId, StepId};
-use crate::step::{Step, hash};
+use crate::step::{Step, StepBody, hash};
 
 /// A loop has at least this many steps that its request or job has made before.
 const REPEATS_MIN: usize = 10;
@@ -101,9 +101,13 @@ impl Loop {
         }
         let sent = record.steps()[self.first_round.clone()].iter().filter(|step| step.body.is_outgoing());
         let messages: usize = sent.clone().filter_map(Step::broker).map(|own| own.messages.len()).sum();
-        let calls = sent.filter(|step| step.broker().is_none()).count();
+        let calls = sent.clone().filter(|step| step.broker().is_none()).count();
         let (all_calls, published) = (testbed.calls.borrow().clone(), ending::published(testbed, record));
-        for later in (1..self.rounds).rev().take(ROUNDS_JUDGED_MAX) {
+        // A retry loop begins after the try that lost a race, so its first round may be a repeat too.
+        let earlier = &record.steps()[..self.first_round.start];
+        let is_repeat = sent.clone().all(|step| earlier.iter().any(|first| sends_again(first, step)));
+        let repeats = self.rounds - usize::from(!is_repeat);
+        for later in (1..=repeats).rev().take(ROUNDS_JUDGED_MAX) {
             let kept = all_calls.len().checked_sub(later * calls);
             let kept = kept.zip(published.len().checked_sub(later * messages));
             let Some((calls, messages)) = kept.filter(|_| !open.is_empty()) else { break };
@@ -113,6 +117,18 @@ impl Loop {
         }
         Ok(lasting)
     }
+}
+
+/// Whether one actor makes the same call, or publishes the same body, in both steps.
+fn sends_again(first: &Step, second: &Step) -> bool {
+    first.actor == second.actor
+        && match (&first.body, &second.body) {
+            (StepBody::Call(one), StepBody::Call(other)) => one == other,
+            (StepBody::Broker(one), StepBody::Broker(other)) => {
+                (one.act, &one.subject, &one.body) == (other.act, &other.subject, &other.body)
+            }
+            _ => false,
+        }
 }
 
 /// Judges a run in which `actor` did not end, and keeps one round of its loop. `doubt` says why it was stopped.

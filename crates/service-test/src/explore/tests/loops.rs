@@ -56,3 +56,21 @@ fn a_loop_is_broken_only_by_calls_that_its_repeats_have_added() {
     }
     assert_one_round(&relay("select 1".into()).assert(Undecided), "/events", "did not end");
 }
+
+#[test]
+fn a_retry_is_broken_by_the_first_call_that_it_repeats() {
+    let retrying = |invariant: &str| {
+        let system = System::default().route("/", async |process: Process| {
+            let seen = process.sql("select n from counter").await.unwrap();
+            process.call("/charge").await;
+            while process.sql(&format!("{ADD} where n = {seen} returning n")).await.is_none() {
+                process.sleep(100).await;
+                process.call("/charge").await;
+            }
+            200
+        });
+        Case::new(COUNTER, invariant, system).clients(2)
+    };
+    retrying("select count(*) <= 2 from interleave.calls").assert(Broken);
+    retrying("select n = 2 from counter").assert(Undecided);
+}
