@@ -43,6 +43,22 @@ async fn postgres_restores_order_plans_and_sequences_behind_triggers_and_keys() 
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL: ./dev test"]
+async fn postgres_keeps_the_order_of_small_and_large_rows_whose_writes_it_counts() {
+    // The first restore learns the size of the large rows only after it has copied them back.
+    for bytes in [10, 900] {
+        let setup = format!(
+            "create table item (id serial primary key, n int, pad text default repeat('x', {bytes}));
+             insert into item (n) values (1), (2), (3);"
+        );
+        let session = "update item set n = 5 where id = 2;\ninsert into item (n) values (9);
+            update item set n = 0 where id = 1;";
+        let invariant = "select string_agg(id || ':' || n, ' ') = '3:3 2:5 4:9 1:0' from item";
+        is_restored(Database::Postgres, options(), &setup, session, invariant).await;
+    }
+}
+
+#[tokio::test]
 #[ignore = "needs MariaDB: ./dev test more"]
 async fn mysql_restores_counters_and_what_triggers_and_cascades_wrote() {
     let setup = "create table parent (id int auto_increment primary key, n int) auto_increment = 10;
