@@ -168,7 +168,7 @@ impl Tools {
     /// Puts an event into the outbox, to be sent later.
     ///
     /// # Errors
-    /// As [`Tools::write_order`].
+    /// As `Tools::write_order`.
     pub async fn put_into_outbox(&mut self, event: &Message) -> Result<(), Halt> {
         let status = if self.is_poisoned(event) { UNREADABLE } else { event.text("status") };
         let fields = fields([
@@ -347,7 +347,7 @@ impl Tools {
     /// Marks an outbox row as sent, or defers that to [`Tools::mark_together`] if the spec says so.
     ///
     /// # Errors
-    /// As [`Tools::write_order`].
+    /// As `Tools::write_order`.
     pub async fn mark_sent_or_later(&mut self, event: &Message) -> Result<(), Halt> {
         if self.spec.setting(MARK_TOGETHER_SETTING) == 0 {
             return self.mark_sent(event).await;

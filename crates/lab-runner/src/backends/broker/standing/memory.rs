@@ -17,7 +17,7 @@ use crate::backends::store::BackendError;
 /// A message whose consumer died is redelivered after this.
 const ACK_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The embedded broker's standing topic. It holds at most [`MESSAGES_MAX`] unacknowledged messages.
+/// The embedded broker's standing topic. It holds at most `MESSAGES_MAX` unacknowledged messages.
 pub struct MemoryTopic {
     state: Mutex<State>,
     arrivals: Arc<Notify>,
