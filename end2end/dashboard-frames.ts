@@ -180,3 +180,21 @@ test('a step of a race shows', async ({ lab, page }) => {
     console.log(`${stock}: each step shows after ${waits.join(', ')} ms`);
   }
 });
+
+test('the home page shows its text, and then a flow that moves', async ({ lab, page }) => {
+  await page.goto('/', { waitUntil: 'commit' });
+  await expect(lab.at('home-shop')).toBeAttached();
+  const [text, wasm, moves] = await page.evaluate(async (): Promise<number[]> => {
+    const pictures = new Set<string>();
+    // The first two may be an empty canvas, before and after it has its size.
+    while (pictures.size < 4) {
+      await new Promise(requestAnimationFrame);
+      const canvas = document.querySelector<HTMLCanvasElement>('[data-phase="live"] canvas');
+      if (canvas) pictures.add(canvas.toDataURL());
+    }
+    const first = performance.getEntriesByType('resource').find((entry) => entry.name.endsWith('.wasm'))!;
+    const times = [performance.getEntriesByName('first-contentful-paint')[0]!.startTime, first.startTime + first.duration, performance.now()];
+    return times.map(Math.round);
+  });
+  console.log(`the home page: text after ${text} ms, wasm after ${wasm} ms, and the flow moves after ${moves} ms`);
+});
