@@ -101,7 +101,7 @@ type Finding = Result<String, Failure>;
 
 async fn port(listen: &str, share: bool, accepts_server: bool) -> Finding {
     let address = listen::address(listen, share)?;
-    match listen::bind(address).await {
+    match listen::bind(address) {
         Err(_) if accepts_server && is_interleave(address).await => {
             Ok(format!("Interleave is running on {address}"))
         }

@@ -1,12 +1,16 @@
 //! Validates the `--listen` address and binds it.
 
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 
 use text::clip;
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpSocket};
 
 use super::exit::Failure;
+
+/// The connections that may wait to be accepted. A class connects all at once, and beyond the default of 128, the
+/// kernel makes a phone try again a second later.
+const BACKLOG: u32 = 1_024;
 
 /// Parses `--listen`. Without `--share`, only loopback addresses are allowed.
 pub(super) fn address(listen: &str, share: bool) -> Result<SocketAddr, Failure> {
@@ -29,8 +33,8 @@ pub(super) fn address(listen: &str, share: bool) -> Result<SocketAddr, Failure> 
 }
 
 /// Binds the address.
-pub(super) async fn bind(address: SocketAddr) -> Result<TcpListener, Failure> {
-    TcpListener::bind(address).await.map_err(|error| {
+pub(super) fn bind(address: SocketAddr) -> Result<TcpListener, Failure> {
+    listen(address).map_err(|error| {
         Failure::machine(match error.kind() {
             ErrorKind::AddrInUse => format!(
                 "{address} is in use by another program: stop it, or use a free port with --listen {}:0.",
@@ -43,6 +47,13 @@ pub(super) async fn bind(address: SocketAddr) -> Result<TcpListener, Failure> {
             _ => format!("Cannot listen on {address}: {error}. Try --listen 127.0.0.1:0."),
         })
     })
+}
+
+fn listen(address: SocketAddr) -> io::Result<TcpListener> {
+    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    socket.listen(BACKLOG)
 }
 
 fn bracketed(address: SocketAddr) -> String {

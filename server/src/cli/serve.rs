@@ -40,7 +40,7 @@ pub(super) async fn serve(arguments: ServeArguments) -> Result<Exit, Failure> {
     folders::check_writable(&data)?;
     temp_folder::check_writable().unwrap_or_else(|problem| warn(&problem));
     // Bind first: a second server on the same folder would mark the first one's runs as interrupted.
-    let listener = listen::bind(address).await?;
+    let listener = listen::bind(address)?;
     let bound = listener
         .local_addr()
         .map_err(|error| Failure::machine(format!("The listening socket failed: {error}.")))?;

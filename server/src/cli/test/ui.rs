@@ -40,7 +40,7 @@ pub(super) async fn serve(mut arguments: TestArguments) -> Result<Exit, Failure>
     super::require_guard(&arguments)?;
     let folder = watched_folder(&paths, arguments.watch.as_deref())?;
     let title = Vec::from_iter(paths.iter().map(|path| shown(path))).join(", ");
-    let listener = listen::bind(address).await?;
+    let listener = listen::bind(address)?;
     let bound = listener
         .local_addr()
         .map_err(|error| Failure::machine(format!("The listening socket failed: {error}.")))?;
