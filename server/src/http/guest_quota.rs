@@ -16,7 +16,7 @@ use super::share::{Role, Share};
 /// The connections that guests' requests cannot hold.
 const RESERVED_CONNECTIONS: usize = 32;
 /// Requests of all guests together that are in progress, whichever queue they wait in.
-pub(crate) const GUEST_REQUESTS_MAX: usize = CONNECTIONS_MAX - RESERVED_CONNECTIONS;
+const GUEST_REQUESTS_MAX: usize = CONNECTIONS_MAX - RESERVED_CONNECTIONS;
 
 #[derive(Clone)]
 pub(crate) struct GuestQuota {

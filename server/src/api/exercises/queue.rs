@@ -11,14 +11,14 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 use uuid::Uuid;
 
-use crate::http::guest_quota::GUEST_REQUESTS_MAX;
+use crate::class::roster::GUESTS_MAX;
 use crate::http::problem::ApiError;
 
 /// The requests that run at once in each lane.
 pub(super) const RUNNING_MAX: usize = 3;
-/// Requests that run or wait, of all guests together or of the owner. Each holds a connection, and guests still need
-/// some for pages and votes.
-pub(super) const ADMITTED_MAX: usize = GUEST_REQUESTS_MAX - 24;
+/// Requests that run or wait, of all guests together or of the owner: one for each guest of a full class. Each holds a
+/// connection, and guests still need some for pages and votes.
+pub(super) const ADMITTED_MAX: usize = GUESTS_MAX;
 /// Requests of one guest that run or wait. Programs without cookies count as one guest.
 pub(super) const GUEST_ADMITTED_MAX: usize = 64;
 /// The longest wait for a turn.
