@@ -36,6 +36,8 @@ pub(super) struct Record {
     pub entries: Option<Vec<Entry>>,
     /// The product of a flash sale.
     pub ticket: Option<String>,
+    /// The switches since a sale's orders settled. They count only if another order follows.
+    switched_while_idle: BTreeSet<Protection>,
     /// The product whose stock row is read with the rows of the orders.
     pub shown_product: Option<String>,
     /// The product of each request that has no response yet.
@@ -60,6 +62,7 @@ impl Record {
             evidence: Vec::new(),
             entries: Some(Vec::new()),
             ticket: None,
+            switched_while_idle: BTreeSet::new(),
             shown_product: None,
             requested: BTreeMap::new(),
             is_running: true,
@@ -90,6 +93,14 @@ impl Record {
         self.orders.insert(order, OrderState::Placing);
         self.joined.push(order);
         self.result.settled = false;
+        let switched = std::mem::take(&mut self.switched_while_idle);
+        self.note_switched(switched);
+    }
+
+    fn note_switched(&mut self, protections: impl IntoIterator<Item = Protection>) {
+        self.result.switched.extend(protections);
+        self.result.switched.sort_unstable();
+        self.result.switched.dedup();
     }
 
     /// Counts a journal entry of one of the result's orders.
@@ -146,10 +157,10 @@ impl Record {
         if is_untouched_hold || self.orders.is_empty() && !matches!(self.result.trigger, Action::Cut { .. }) {
             self.result.protections = now;
             self.result.replicas = replicas;
+        } else if self.ticket.is_some() && self.result.settled {
+            self.switched_while_idle.extend(changed);
         } else {
-            self.result.switched.extend(changed);
-            self.result.switched.sort_unstable();
-            self.result.switched.dedup();
+            self.note_switched(changed.iter().copied());
         }
         self.is_unsent = true;
     }

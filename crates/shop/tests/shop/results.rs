@@ -187,6 +187,23 @@ async fn a_database_outage_counts_failed_orders() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_switch_counts_for_a_sale_only_if_an_order_follows() {
+    let server = Server::start(Limits::default()).await;
+    let shop = server.shop(json!({})).await;
+    let sale = shop.press(&json!({ "kind": "flash-sale", "countdown_s": 0, "payment_check_ms": 0 })).await;
+    let buy = async |count: usize| {
+        let ticket = serde_json::from_value(json!({ "product": "ticket-1" })).expect("a request");
+        shop.order(ticket, None).await.expect("a ticket");
+        shop.result_when(sale, |it| it.settled && it.orders.len() == count).await
+    };
+    buy(1).await;
+    shop.set(&[Protection::Stock], Protections::OFF).await;
+    assert_eq!(shop.action_result(sale).expect("a result").switched, []);
+    assert_eq!(buy(2).await.switched, [Protection::Stock]);
+    shop.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_switch_during_an_outage_is_recorded() {
     let server = Server::start(Limits::default()).await;
     let shop = server.shop(json!({})).await;
