@@ -7,7 +7,7 @@
 
 ARG BASE=docker.io/library/debian:bookworm-slim
 
-FROM docker.io/library/rust:1.95-bookworm AS build
+FROM docker.io/library/rust:1.100-bookworm AS build
 WORKDIR /source
 COPY . .
 RUN ./dev package \

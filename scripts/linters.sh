@@ -83,7 +83,7 @@ lint_python() {
         [ -x "$ruff" ] || install_from_conda_forge "$TOOLS/ruff" ruff || install_ruff_from_pypi
     fi
     # ANN requires type annotations.
-    "$ruff" check --no-cache --extend-select ANN,B,I,UP "${files[@]}"
+    "$ruff" check --no-cache --target-version py315 --extend-select ANN,B,I,UP "${files[@]}"
 }
 
 install_ruff_from_pypi() {

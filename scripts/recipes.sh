@@ -4,28 +4,14 @@
 readonly RECIPES=app/recipes
 readonly RECIPES_PYTHON=$TOOLS/recipes-python
 
-# A virtual environment with the pinned packages. It is made anew when they change.
-need_recipes_python() {
-    local mark=$RECIPES_PYTHON/installed-for
-    if cmp -s "$RECIPES/requirements.txt" "$mark" && "$RECIPES_PYTHON/bin/python" -c 'import psycopg' 2>/dev/null; then
-        return
-    fi
-    python3 -c 'import ensurepip' 2>/dev/null || install_packages "testing the recipes" python3 python3-venv
-    python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' || fail "the recipes' tests need Python 3.11 or newer"
-    say "installing psycopg and mypy into $RECIPES_PYTHON"
-    python3 -m venv --clear "$RECIPES_PYTHON"
-    "$RECIPES_PYTHON/bin/pip" install --quiet --disable-pip-version-check --requirement "$RECIPES/requirements.txt"
-    cp "$RECIPES/requirements.txt" "$mark"
-}
-
 run_recipes_maven() { mvn --batch-mode --file "$RECIPES/pom.xml" "$@"; }
 
 need_for_recipes() {
     need_node_modules "$RECIPES"
-    need_recipes_python
+    need_requirements "$RECIPES_PYTHON" "$RECIPES/requirements.txt"
     is_full_tier || return 0
     need_go
-    need_java
+    need_java_25
     run_recipes_maven --quiet dependency:build-classpath
 }
 
@@ -39,7 +25,7 @@ check_recipe_types() {
 }
 
 lint_java_recipes() {
-    javac --release 17 -Xlint:all,-classfile -Werror -cp "$(cat "$RECIPES/target/classpath")" -d "$RECIPES/target/classes" \
+    javac --release 25 -Xlint:all,-classfile -Werror -cp "$(cat "$RECIPES/target/classpath")" -d "$RECIPES/target/classes" \
         "$RECIPES"/*.java "$RECIPES"/*/*.java
     # With --quiet, Maven would count the violations without naming them.
     run_recipes_maven --no-transfer-progress checkstyle:check

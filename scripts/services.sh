@@ -13,13 +13,18 @@ readonly SAMPLED_LIBRARIES=$SERVICES/full/libraries
 # A test mostly waits for its service.
 readonly SERVICE_TESTS_PER_CORE=2
 
-# need_requirements VENV FILE: creates the virtual environment, and installs the pinned packages unless it has them.
+need_python() {
+    python3 -c 'import sys; sys.exit(sys.version_info < (3, 15))' 2>/dev/null ||
+        fail "these tests need Python 3.15 or newer as python3: please install it, then run this again"
+}
+
+# need_requirements VENV FILE [PYTHON]: creates the virtual environment, and installs the pinned packages unless it has them.
 need_requirements() {
-    local mark=$1/installed-for-${2//\//-}
-    if ! "$1/bin/python" -c 'import pip' 2>/dev/null; then
-        python3 -c 'import ensurepip' 2>/dev/null || install_packages "testing services" python3 python3-venv
-        python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' || fail "the services' tests need Python 3.11 or newer"
-        python3 -m venv --clear "$1"
+    local mark=$1/installed-for-${2//\//-} python=${3:-python3}
+    [ -n "${3:-}" ] || need_python
+    if ! "$1/bin/python" -c 'import pip' 2>/dev/null || [ "$("$1/bin/python" --version)" != "$("$python" --version)" ]; then
+        "$python" -c 'import ensurepip' 2>/dev/null || install_packages "testing services" "$python-venv"
+        "$python" -m venv --clear "$1"
     fi
     if cmp -s "$2" "$mark"; then return; fi
     say "installing $2 into $1"
@@ -43,7 +48,7 @@ need_frameworks() {
     need_requirements "$SERVICES_PYTHON" "$SERVICES/full/requirements.txt"
     need_node_modules "$SERVICES/full/queues"
     need_requirements "$SERVICES_PYTHON" "$SERVICES/full/queues/requirements.txt"
-    need_requirements "$TOOLKITS_PYTHON" "$SERVICES/full/toolkit-requirements.txt"
+    need_requirements "$TOOLKITS_PYTHON" "$SERVICES/full/toolkit-requirements.txt" python3.11
     for releases in "${TOOLKITS[@]}"; do
         folder=$TOOLKITS_PYTHON/${releases%:*}
         [ -d "$folder" ] || "$TOOLKITS_PYTHON/bin/pip" install --quiet --disable-pip-version-check --no-deps \
@@ -53,17 +58,22 @@ need_frameworks() {
 
 need_java() {
     # macOS has a command `javac` even without Java, so the command is tried.
-    if ! javac -version >/dev/null 2>&1 || ! have mvn; then install_packages "Kafka and the tests in Java" default-jdk-headless maven; fi
+    if ! javac -version >/dev/null 2>&1 || ! have mvn; then install_packages Kafka default-jdk-headless maven; fi
 }
 
-need_go() { have go || fail "the full tier needs Go 1.26 or newer: please install it, then run this again"; }
+need_java_25() {
+    if javac --release 25 -version >/dev/null 2>&1 && have mvn; then return; fi
+    fail "the full tier needs Java 25 or newer, and Maven: please install them, then run this again"
+}
+
+need_go() { have go || fail "the full tier needs Go 1.27 or newer: please install it, then run this again"; }
 
 need_broker_clients() {
     need_node_modules "$BROKER_CLIENTS"
     need_requirements "$SERVICES_PYTHON" "$BROKER_CLIENTS/requirements.txt"
     need_go
     go build -C "$BROKER_CLIENTS/go" -buildvcs=false -o ../dist/with-go .
-    need_java
+    need_java_25
     mvn --batch-mode --quiet --file "$BROKER_CLIENTS/spring/pom.xml" compile
 }
 

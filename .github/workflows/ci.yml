@@ -21,8 +21,8 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     container:
-      # Debian 12 with rustup, a C compiler and git: what .ci/run asks for. It installs the rest itself, except for Go.
-      image: rust:1.95-bookworm
+      # Debian 12 with rustup, a C compiler and git: what .ci/run asks for. It installs the rest itself, except for Python, Go and Java.
+      image: rust:1.100-bookworm
       # The tests kill whole process groups. Without an init process, the orphans would stay as zombies.
       # `interleave test` needs SYS_PTRACE for pidfd_getfd, which Docker's default profile refuses without it.
       options: --init --cap-add SYS_PTRACE
@@ -40,7 +40,17 @@ jobs:
         run: |
           rustup component add rustfmt clippy
           echo "version=$(rustc --version | cut -d ' ' -f 2)" >>"$GITHUB_OUTPUT"
-      # Debian's Go is too old for the brokers' clients. Java and Maven come from Debian.
+      # Debian's Python, Java and Go are too old. Its Python 3.11 stays, for an old Django.
+      - run: |
+          apt-get update -qq && apt-get install -y -qq --no-install-recommends python3-venv maven
+          python3 -m venv /opt/uv && /opt/uv/bin/pip install --quiet uv
+          /opt/uv/bin/uv python install 3.15
+          dirname "$(/opt/uv/bin/uv python find 3.15)" >>"$GITHUB_PATH"
+      - uses: actions/setup-java@v5
+        if: env.INTERLEAVE_TEST_TIER == 'full'
+        with:
+          distribution: temurin
+          java-version: 25
       - uses: actions/setup-go@v7
         if: env.INTERLEAVE_TEST_TIER == 'full'
         with:
@@ -87,8 +97,8 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - run: |
-          rustup toolchain install 1.95 --profile minimal --target wasm32-unknown-unknown
-          rustup default 1.95
+          rustup toolchain install 1.100 --profile minimal --target wasm32-unknown-unknown
+          rustup default 1.100
       - run: cargo test
       # The runner has Node and Chrome.
       - run: brew install postgresql@17

@@ -28,8 +28,8 @@ jobs:
       - id: pages
         uses: actions/configure-pages@v6
       - run: |
-          rustup toolchain install 1.95 --profile minimal --target wasm32-unknown-unknown
-          rustup default 1.95
+          rustup toolchain install 1.100 --profile minimal --target wasm32-unknown-unknown
+          rustup default 1.100
       - run: ./dev package
       - name: Record the runs and write the site
         run: >-

@@ -32,8 +32,8 @@ jobs:
             sh -s -- -y --default-toolchain none --no-modify-path
           echo "$HOME/.cargo/bin" >>"$GITHUB_PATH"
       - run: |
-          rustup toolchain install 1.95 --profile minimal --target wasm32-unknown-unknown
-          rustup default 1.95
+          rustup toolchain install 1.100 --profile minimal --target wasm32-unknown-unknown
+          rustup default 1.100
       - name: Build the archive, then run a spec and the server from it
         run: ./dev package
       - uses: actions/upload-artifact@v7

@@ -233,7 +233,7 @@ export class Shop {
     return found.length > 0 ? found : untraced;
   }
 
-  /** The newest anomalies of each kind, newest first. Only the feed lists them, and Node 20 has no WebSocket, so a tab reads it. */
+  /** The newest anomalies of each kind, newest first. Only the feed lists them. A tab reads it, because it has the page's cookies. */
   private async newestAnomalies(): Promise<Notice[]> {
     const tab = await this.page.context().newPage();
     try {

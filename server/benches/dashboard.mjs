@@ -111,7 +111,7 @@ async function idle(system) {
   throw new Error('The system did not become idle.');
 }
 
-/** Opens a feed. Node 20 has no websocket client; this one counts bytes, answers pings, and parses frames only for `onFrame`. */
+/** Opens a feed. To take little processor time, this client only counts bytes, answers pings, and parses frames for `onFrame`. */
 async function watch(system, query = '') {
   const headers = { connection: 'upgrade', upgrade: 'websocket', 'sec-websocket-version': 13, 'sec-websocket-key': randomBytes(16).toString('base64') };
   const sent = request(new URL(`/api/v1${system}/feed${query}`, url), { headers, agent: false }).end();

@@ -53,7 +53,7 @@ async function post(cookie, path, body) {
   return { text, cookie: response.headers.getSetCookie().map((each) => each.split(';')[0]).join('; ') };
 }
 
-/** Opens the room's websocket and discards its frames. Node 20 has no websocket client. */
+/** Opens the room's websocket and discards its frames unread, to take little processor time. */
 async function connect(cookie, path = '/api/v1/room/feed') {
   const key = randomBytes(16).toString('base64');
   const headers = { cookie, connection: 'upgrade', upgrade: 'websocket', 'sec-websocket-version': 13, 'sec-websocket-key': key };

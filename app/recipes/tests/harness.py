@@ -152,7 +152,7 @@ class Workers:
 class Call:
     """One call of a handler. Between the test's instructions it stands before a step, waits for a lock, or has ended."""
 
-    def __init__(self, world: "World", function: str, args: tuple, times: int) -> None:
+    def __init__(self, world: World, function: str, args: tuple, times: int) -> None:
         self.world = world
         self.name = f"{world.schema}_{len(world.calls)}"
         self.callbacks = {arg.__name__: arg for arg in args if callable(arg)}
@@ -163,7 +163,7 @@ class Call:
         self.command = {"folder": str(world.folder), "function": function, "args": sent, "url": url, "times": times}
         self.worker.send(self.command)
 
-    def until(self, step: str) -> "Call":
+    def until(self, step: str) -> Call:
         """Runs up to the next step that begins with this text, and stops before it."""
         if self._advance(step) != "arrived":
             raise RuntimeError(f"the handler did not reach {step!r}: {self.message or 'it waits for a lock'}")
@@ -184,7 +184,7 @@ class Call:
             raise RuntimeError(f"the handler raised {self.message['raised']}")
         return self.message["returned"]
 
-    def step(self, hangs_up: bool = False) -> "Call":
+    def step(self, hangs_up: bool = False) -> Call:
         """Takes the step that the handler stands before. In Go, `hangs_up` cancels the caller's context meanwhile."""
         callback = self.callbacks.get(self.message["step"])
         try:

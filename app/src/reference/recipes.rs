@@ -35,11 +35,11 @@ const AUTOCOMMIT: &str = "Connect with `autocommit=True`. Otherwise an earlier s
     that block: its commit would roll back without an error. A handler keeps its connection while it calls another \
     service, so give slow handlers a pool of their own.";
 /// The note below the Java heading.
-const JAVA_NOTE: &str = "For Java 17 or newer. Create `new Handler(new Database(dataSource))` once, and \
+const JAVA_NOTE: &str = "For Java 25 or newer. Create `new Handler(new Database(dataSource))` once, and \
     share it. In Spring, call it outside `@Transactional`: a connection from `dataSource.getConnection()` does not \
     join that transaction.";
 /// The note below the Go heading.
-const GO_NOTE: &str = "Needs at least Go 1.25, as pgx 5.13 does. Inside `pgx.BeginFunc`, use `tx`: a \
+const GO_NOTE: &str = "For Go 1.27 or newer. Inside `pgx.BeginFunc`, use `tx`: a \
     statement on `pool` takes another connection, and commits on its own. An error of `Query` is returned again when \
     its rows are read. Pass JSON as a string: in its modes for PgBouncer, pgx cannot encode a map or a struct.";
 /// The button's text where the browser offers no clipboard.

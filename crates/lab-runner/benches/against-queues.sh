@@ -2,7 +2,7 @@
 # An outbox on PostgreSQL, round by round: who fills it how fast, our services or pgbench with the same SQL; and who empties
 # it, our relays, job queues or bare SQL.
 #
-#   crates/lab-runner/benches/against-queues.sh [ROUNDS] [ROWS]     needs PostgreSQL with pgbench, npm and Node 20 or newer
+#   crates/lab-runner/benches/against-queues.sh [ROUNDS] [ROWS]     needs PostgreSQL with pgbench, npm and Node 26 or newer
 #
 # Only the ratios mean anything: all sides share the machine, the cluster and whatever else goes on. The rivals are
 # installed into a folder that goes afterwards: graphile-worker with its local queue and batched completion, pg-boss with

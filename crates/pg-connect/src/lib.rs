@@ -11,3 +11,4 @@ mod verifier;
 
 pub use connect::{connect, resolve_url};
 pub use diagnosis::{DatabaseError, TOO_MANY_CONNECTIONS, address, in_time, server_message};
+pub use verifier::crypto_provider;

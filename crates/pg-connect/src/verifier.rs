@@ -6,13 +6,22 @@ use std::sync::Arc;
 use sqlx::error::BoxDynError;
 use tokio_rustls::rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use tokio_rustls::rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
-use tokio_rustls::rustls::crypto::{self, WebPkiSupportedAlgorithms, ring};
+use tokio_rustls::rustls::crypto::{self, CryptoProvider, WebPkiSupportedAlgorithms, ring};
 use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use tokio_rustls::rustls::server::ParsedCertificate;
 use tokio_rustls::rustls::{ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 
 use crate::tls::CertificateCheck;
+
+/// Returns the algorithms for TLS.
+#[expect(
+    deprecated,
+    reason = "ring has no post-quantum key exchange, but its successor would slow the first build"
+)]
+pub fn crypto_provider() -> CryptoProvider {
+    ring::default_provider()
+}
 
 /// Returns a configuration that trusts only the CAs of `check`. `identity` is the client's certificate and key.
 pub(crate) fn client_config(
@@ -27,7 +36,7 @@ pub(crate) fn client_config(
     if roots.is_empty() {
         return Err("no certificate of a trusted CA was found".into());
     }
-    let provider = Arc::new(ring::default_provider());
+    let provider = Arc::new(crypto_provider());
     let algorithms = provider.signature_verification_algorithms;
     let verifier = Arc::new(Verifier { roots, checks_name: check.checks_name, algorithms });
     let builder = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions()?;
@@ -43,7 +52,7 @@ pub(crate) fn client_config(
 /// Returns 16 hexadecimal digits that no other process can guess.
 pub(crate) fn random_name() -> io::Result<String> {
     let mut bytes = [0; 8];
-    let filled = ring::default_provider().secure_random.fill(&mut bytes);
+    let filled = crypto_provider().secure_random.fill(&mut bytes);
     filled.map_err(|_| io::Error::other("the system has no random numbers"))?;
     Ok(format!("{:016x}", u64::from_be_bytes(bytes)))
 }

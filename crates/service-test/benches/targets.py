@@ -10,6 +10,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import tomllib
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
@@ -19,7 +20,6 @@ import consumers
 import queues
 import scripted
 import tomli_w
-import tomllib
 from development import free_port
 from harness import (
     IN_STOCK,

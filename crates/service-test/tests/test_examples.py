@@ -1,9 +1,9 @@
 """The shop in examples/: each bug is caught, each solution holds, and the mutex does not pass."""
 
 import shutil
+import tomllib
 import unittest
 
-import tomllib
 from harness import EXAMPLES, FAULT_BOUND, Case, Table, full_tier, rows, steps
 
 

@@ -6,10 +6,10 @@ A walk is one run of two copies of python/walker.py with at most one fault. full
 import functools
 import json
 import re
+import tomllib
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-import tomllib
 from consumers import WALLET, credit
 from harness import TESTS, Case, Table, python
 from stepping import Played, stepper_for

@@ -15,7 +15,7 @@ use crate::split::{LazyModule, SplitModules};
 use crate::unsplit;
 
 /// Part of the cache key. Change it when the settings below change.
-const SETTINGS: &str = "wasm-bindgen 0.2.130, web, no typescript, no names, split 0.2.4, long texts whole";
+const SETTINGS: &str = "wasm-bindgen 0.2.132, web, no typescript, no names, split 0.2.4, long texts whole";
 
 /// The folder for the lazily loaded modules.
 const PARTS: &str = "parts";

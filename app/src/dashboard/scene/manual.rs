@@ -41,7 +41,7 @@ impl Manual {
         let shop = playback.shop;
         let is_asked = address::initial_value(RACE_KEY).is_some_and(|value| value != "0");
         let control = RaceControl::new(shop);
-        let wanted = RwSignal::new(Some(first).filter(|_| is_asked && can_be_raced(first.scene)));
+        let wanted = RwSignal::new((is_asked && can_be_raced(first.scene)).then_some(first));
         let is_requested = RwSignal::new(false);
         effect(move || {
             if is_requested.get() && (control.is_shown() || shop.connection.problem.with(Option::is_some)) {

@@ -287,7 +287,7 @@ async fn idle_relay_still_advances_the_slot() {
     let moved = |entry: &Entry| entry.sql.iter().any(|sql| sql.text.contains("pg_replication_slot_advance"));
     let places: Vec<bool> = entries.iter().filter(looks).map(moved).collect();
     assert!(places.len() > 20, "{}", places.len());
-    assert!(places.chunks_exact(20).all(|looks| looks.contains(&true)), "{places:?}");
+    assert!(places.as_chunks::<20>().0.iter().all(|looks| looks.contains(&true)), "{places:?}");
     assert!(verdict(&entries).holds(), "{:?}", verdict(&entries));
 }
 

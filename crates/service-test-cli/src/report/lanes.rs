@@ -50,7 +50,7 @@ pub(super) fn rows(summary: &Summary, rows_max: usize) -> Vec<String> {
             let left = rows.pop_if(|row| shares_row && row.chars().count() + 2 <= start);
             rows.push(format!("{:start$}{piece}", left.as_deref().unwrap_or(margin)));
         }
-        previous = Some(line).filter(|_| text.len() == 1);
+        previous = (text.len() == 1).then_some(line);
     }
     rows
 }

@@ -4,9 +4,9 @@ import re
 import shlex
 import shutil
 import subprocess
+import tomllib
 from pathlib import Path
 
-import tomllib
 from consumers import CLIENTS, WALLET, balance_is, credit
 from harness import (
     BROKEN,

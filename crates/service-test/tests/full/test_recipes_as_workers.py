@@ -2,8 +2,8 @@
 
 import shlex
 import sys
-
 import tomllib
+
 from harness import EXAMPLES, LONG_SEARCH, TESTS, Case, Table, python
 
 RECIPES = EXAMPLES.parent / "app/recipes"

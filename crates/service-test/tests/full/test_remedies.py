@@ -3,8 +3,8 @@
 import re
 import shlex
 import socket
-
 import tomllib
+
 from development import DevelopmentCase, free_port, shop
 from harness import BAD_FILE, HOLDS, UNDECIDED, Table, python
 from queues import ADD_JOB, CLAIM, EACH_JOB_COUNTED, FINISH_ONCE, JOBS, REAP

@@ -4,8 +4,8 @@ import re
 import shlex
 import subprocess
 import sys
-
 import tomllib
+
 from consumers import AMQP, KAFKA, SQS, ConsumerCase, texts
 from development import free_port
 from harness import BAD_FILE, HOLDS, LONG_SEARCH, UNDECIDED, Table, python

@@ -65,7 +65,7 @@ async def side_by_side(statements: list[str], **_: object) -> Reply:
         await (await conn.prepare(statements[0])).fetch(value)
 
     async with pool.acquire() as one, pool.acquire() as other:
-        runs = map(run, (one, other), random.sample((1, 2), 2))
+        runs = map(run, (one, other), random.sample((1, 2), 2), strict=False)
         return 201, {"states": await asyncio.gather(*map(sqlstate, runs))}
 
 

@@ -149,7 +149,7 @@ impl Scratch {
     }
 
     fn open(&self, started: Arc<Mutex<Instant>>) -> rusqlite::Result<rusqlite::Connection> {
-        let connection = rusqlite::Connection::open(self.folder.path.join("scratch.db"))?;
+        let mut connection = rusqlite::Connection::open(self.folder.path.join("scratch.db"))?;
         let pages = SQLITE_BYTES_MAX / PAGE_BYTES;
         connection.execute_batch(&format!(
             "pragma synchronous = off; pragma page_size = {PAGE_BYTES}; pragma journal_mode = wal;
@@ -378,7 +378,7 @@ fn attempt(connection: &rusqlite::Connection, sql: &str, keep: Keep) -> rusqlite
         prepared => prepared?,
     };
     let (mut answer, writes) = (Answer::default(), !statement.readonly());
-    if statement.column_names().iter().map(|name| name.len()).sum::<usize>() > NAMES_BYTES_MAX {
+    if statement.column_names().map(str::len).sum::<usize>() > NAMES_BYTES_MAX {
         let cause = format!("the columns' names are larger than the limit of {} MiB", NAMES_BYTES_MAX >> 20);
         return Ok((Answer::failed(SqlError::limit(cause)), false));
     }
@@ -390,7 +390,7 @@ fn attempt(connection: &rusqlite::Connection, sql: &str, keep: Keep) -> rusqlite
         }
     }
     drop(rows);
-    answer.columns = statement.column_names().into_iter().map(str::to_owned).collect();
+    answer.columns = statement.column_names().map(str::to_owned).collect();
     if writes && answer.columns.is_empty() {
         answer.row_count = connection.changes();
     }

@@ -94,7 +94,7 @@ fn stock(sheet: &mut Sheet, cell: Cell, race: &Race) {
     };
     let damage = stock.has_lost_update.then_some(sentences::LOST_UPDATE);
     // Buyers who were let go after a failure change the row unseen.
-    let known = Some(&stock).filter(|_| !race.buyers.is_empty());
+    let known = (!race.buyers.is_empty()).then_some(&stock);
     sheet.stock(cell, known, &labels::sold(units, Some(written.len())), damage);
     if race.stock == Stock::Optimistic && known.is_some() {
         sheet.note(cell.below(), Tone::Plain, &version_text(stock.row.version));

@@ -103,7 +103,7 @@ fn buffer(scene: &Scene, plan: Plan, picture: &Picture) -> Vec<Sprite> {
 
 fn spot(scene: &Scene, picture: &Picture, chip: &EventChip) -> Spot {
     let is_shared = scene.protections.routing == Routing::SharedQueue && !scene.is_always_partitioned;
-    let lane = |lane| Some(lane).filter(|_| !is_shared);
+    let lane = |lane| (!is_shared).then_some(lane);
     let is_beside = |other: &EventChip| match (other.place, chip.place) {
         (Place::Partition(one), Place::Partition(other)) => lane(one) == lane(other),
         (one, other) => one == other,

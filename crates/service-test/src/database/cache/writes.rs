@@ -27,7 +27,8 @@ fn has_changed(entry: &DirEntry, since: Duration) -> bool {
     let changed = |metadata: std::fs::Metadata| {
         Duration::new(metadata.ctime().try_into().unwrap_or_default(), metadata.ctime_nsec() as u32)
     };
-    !entry.file_type().is_dir() && entry.metadata().is_ok_and(|metadata| changed(metadata) >= since)
+    !entry.file_type().is_dir()
+        && entry.path().symlink_metadata().is_ok_and(|metadata| changed(metadata) >= since)
 }
 
 /// Finds a file changed after `since` in the project that contains `folder`. Fails on too many files.

@@ -58,13 +58,13 @@ impl Server {
                 .into_iter()
                 .collect::<Vec<_>>(),
             b"hash" => {
-                let set = |pair: &[Value]| Some(command("HSET", &[pair[0].bytes(), older(&pair[1])?]));
-                ask("HGETALL", &[])?.items().chunks_exact(2).filter_map(set).collect()
+                let set = |pair: &[Value; 2]| Some(command("HSET", &[pair[0].bytes(), older(&pair[1])?]));
+                ask("HGETALL", &[])?.items().as_chunks::<2>().0.iter().filter_map(set).collect()
             }
             b"zset" => {
-                let add = |pair: &[Value]| Some(command("ZADD", &[older(&pair[1])?, pair[0].bytes()]));
+                let add = |pair: &[Value; 2]| Some(command("ZADD", &[older(&pair[1])?, pair[0].bytes()]));
                 let all = ["0".into(), "-1".into(), "WITHSCORES".into()];
-                ask("ZRANGE", &all)?.items().chunks_exact(2).filter_map(add).collect()
+                ask("ZRANGE", &all)?.items().as_chunks::<2>().0.iter().filter_map(add).collect()
             }
             _ => Vec::new(),
         })

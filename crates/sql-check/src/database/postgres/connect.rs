@@ -101,12 +101,11 @@ impl Target {
         let config = TlsConfig {
             accept_invalid_certs: !matches!(mode, PgSslMode::VerifyCa | PgSslMode::VerifyFull),
             accept_invalid_hostnames: !matches!(mode, PgSslMode::VerifyFull),
-            hostname: host,
             root_cert_path: root.as_ref(),
             client_cert_path: client.as_ref(),
             client_key_path: key.as_ref(),
         };
-        Ok(tls::handshake(stream, config, SocketIntoBox).await?)
+        Ok(tls::handshake(stream, host, &tls::connector(config).await?, SocketIntoBox).await?)
     }
 
     async fn log_in(

@@ -153,7 +153,7 @@ fn rows(connection: &Connection, sql: &Sql) -> Result<Vec<Row>> {
         let value = value.ok_or(Error::InvalidParameterCount(sql.values.len(), parameter))?;
         statement.raw_bind_parameter(parameter, bound(value))?;
     }
-    let columns: Arc<[Text]> = statement.column_names().into_iter().map(Text::from).collect();
+    let columns: Arc<[Text]> = statement.column_names().map(Text::from).collect();
     let (mut found, mut given) = (Vec::new(), statement.raw_query());
     while let Some(row) = given.next()? {
         let values = (0..columns.len()).map(|column| value(row.get_ref(column)?, column));

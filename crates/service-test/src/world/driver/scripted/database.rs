@@ -86,7 +86,7 @@ impl Memory {
     fn column_names(&self, sql: &str) -> Vec<String> {
         let connection = self.connection.borrow();
         let statement = connection.prepare_cached(&with_clock(sql)).unwrap();
-        statement.column_names().into_iter().map(str::to_owned).collect()
+        statement.column_names().map(str::to_owned).collect()
     }
 
     fn batch(&self, sql: &str) {
