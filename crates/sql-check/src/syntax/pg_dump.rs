@@ -198,3 +198,16 @@ fn is_foreign_setting(statement: &Statement, server: &Server) -> bool {
         _ => statement.starts_with(&["set", "session", "authorization"]),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::read;
+
+    #[test]
+    fn a_random_key_may_start_like_a_number() {
+        for key in ["aZ9", "9aZ", "0xZq", "0OZq", "0b7q", "1e5x"] {
+            let dump = format!("\\restrict {key}\nselect 1;\n\\unrestrict {key}\n");
+            assert_eq!(read(&dump, None).sql, "\nselect 1;\n\n", "{key}");
+        }
+    }
+}

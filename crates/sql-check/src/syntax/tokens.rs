@@ -214,6 +214,7 @@ fn explain(error: &TokenizerError) -> String {
 
 /// Hides what only command-line clients understand, and keeps every character in its place:
 /// MySQL's `DELIMITER`. While another delimiter is set, it becomes `;` and semicolons become commas.
+/// The random key of psql's `\restrict` must not start like a number such as `0x1f`.
 fn mask(text: &str, database: Database) -> String {
     let mut masked = String::with_capacity(text.len());
     let mut delimiter = ";";
@@ -229,6 +230,8 @@ fn mask(text: &str, database: Database) -> String {
         };
         if is_hidden {
             masked.extend(line.chars().map(|letter| if letter == '\n' { letter } else { ' ' }));
+        } else if matches!(words[..], ["\\restrict" | "\\unrestrict", _]) {
+            masked.push_str(&line.replace('0', "o"));
         } else if delimiter == ";" {
             masked.push_str(line);
         } else if let Some(body) = line.trim_end().strip_suffix(delimiter) {
