@@ -8,6 +8,9 @@ test('the bar goes back to before a double shipment while the cards stay live, a
   await shop.protect({ dedup: 'none' });
   await shop.open();
   const shipments = lab.at('live-flow').locator('[data-table="shipments"]');
+  // The past begins with the first rows that the page gets, so they must come before the fault.
+  await shop.order();
+  await expect(shipments).toContainText('1 parcel');
   await shop.trigger({ kind: 'duplicate' });
   await lab.at('flow-back').click();
   await expect(shipments).toContainText('2 parcels');
@@ -16,7 +19,7 @@ test('the bar goes back to before a double shipment while the cards stay live, a
 
   await lab.at('rewind').fill('-60');
   await expect(lab.at('stage-caption')).toContainText('The past');
-  await expect(shipments).toHaveText('shipments');
+  await expect(shipments).not.toContainText('2 parcels');
   await expect(lab.at('damage-duplicates')).toHaveAttribute('data-count', '1');
   await lab.at('rewind-live').click();
   await expect(shipments).toContainText('2 parcels');
