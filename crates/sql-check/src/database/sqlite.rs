@@ -317,6 +317,8 @@ impl Connection {
             rusqlite::Error::InvalidParameterCount(..) => {
                 "the statement has a placeholder such as ? or $1; write a value or a :variable instead".into()
             }
+            // Its own text would repeat the statement.
+            rusqlite::Error::SqlInputError { msg, .. } => clip_to(msg, MESSAGE_CHARACTERS_MAX),
             _ => clip_to(&error.to_string(), MESSAGE_CHARACTERS_MAX),
         };
         let has = |pieces: &[&str]| pieces.iter().any(|piece| message.contains(piece));

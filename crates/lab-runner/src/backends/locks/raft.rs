@@ -1,6 +1,6 @@
 //! Implements a lock service for one run on three in-process openraft nodes.
 //!
-//! openraft elects the leader, and commits nothing without a majority (<https://docs.rs/openraft/0.9.25>). The nodes
+//! openraft elects the leader, and commits nothing without a majority (<https://docs.rs/openraft/0.9.26>). The nodes
 //! live in this process, keep their logs in memory, and end with the run. Their links are function calls, which a
 //! fault can cut. Each actor's client talks to one node, which forwards requests to the leader if it can reach it.
 //! Clients wait in a replicated queue (`table`); the first holds the lock while its heartbeats arrive. The fencing
@@ -24,7 +24,7 @@ use crate::backends::store::BackendError;
 use cluster::Cluster;
 
 /// openraft's version in Cargo.lock.
-const VERSION: &str = "0.9.25";
+const VERSION: &str = "0.9.26";
 /// The nodes' numbers.
 const NODES: [u64; 3] = [1, 2, 3];
 
