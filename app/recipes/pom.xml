@@ -50,6 +50,8 @@
         <configuration>
           <configLocation>google_checks.xml</configLocation>
           <violationSeverity>warning</violationSeverity>
+          <!-- A folder is named after its recipe, with hyphens that no package may have. -->
+          <violationIgnore>PackageDeclaration</violationIgnore>
           <sourceDirectories>${project.basedir}</sourceDirectories>
           <includes>*.java,*/*.java</includes>
         </configuration>
