@@ -75,8 +75,6 @@ pub(crate) const ENV_FILES_MAX: usize = 100;
 pub(crate) const ENV_FILE_BYTES_MAX: u64 = 1024 * 1024;
 /// The maximum number of variables read from one `.env*` file.
 pub(crate) const ENV_SETTINGS_MAX: usize = 5_000;
-/// The maximum size of one value in a `.env*` file.
-pub(crate) const ENV_VALUE_BYTES_MAX: usize = 16 * 1024;
 /// The maximum number of row changes reported per transaction. Beyond that, only their tables are reported.
 pub(crate) const TRANSACTION_CHANGES_MAX: usize = 1_000;
 /// The maximum length of a captured column value. A longer value is replaced by a prefix and a hash.

@@ -1,5 +1,6 @@
 //! Reads and decodes users' text files, and shapes text for messages.
 
+pub mod dotenv;
 #[cfg(feature = "file")]
 pub mod file;
 

@@ -6,6 +6,8 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use text::dotenv::{Assignment, assignments, braced};
+
 use super::files::{self, pattern};
 
 pub(super) type Env = BTreeMap<String, String>;
@@ -31,20 +33,14 @@ pub(super) fn file_or_example(path: &Path) -> Option<PathBuf> {
 /// The variables of a file, or else of its example. Its values may refer to `known`.
 pub(super) fn read(path: &Path, known: &Env) -> Env {
     let Some(found) = file_or_example(path) else { return Env::new() };
-    let assignment = pattern!(
-        r#"(?m)^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*(?:=|: )[ \t]*(?:'([^']*)'|"((?:[^"\\]|\\[\s\S])*)"|(.*))"#
-    );
     let is_example = is_example(&found);
     let mut env = Env::new();
     let text = text::file::read_lossy(&found, files::BYTES_MAX).unwrap_or_default();
-    for parts in assignment.captures_iter(&text) {
-        let filled = |text: &str| fill(text, &|name| env.get(name).or(known.get(name)).cloned());
-        let value = match (parts.get(2), parts.get(3)) {
-            (Some(literal), _) => literal.as_str().to_owned(),
-            (_, Some(quoted)) => filled(&quoted.as_str().replace("\\n", "\n").replace("\\\"", "\"")),
-            _ => filled(pattern!(r"(^|\s)#.*").replace(&parts[4], "").trim()),
-        };
-        env.insert(parts[1].to_owned(), if is_example { value } else { without_secret(&parts[1], &value) });
+    for Assignment { name, value, is_literal, .. } in assignments(&text).filter(|found| !found.is_nested) {
+        let value =
+            if is_literal { value } else { fill(&value, &|name| env.get(name).or(known.get(name)).cloned()) };
+        let value = if is_example { value } else { without_secret(&name, &value) };
+        env.insert(name, value);
     }
     env
 }
@@ -152,17 +148,6 @@ fn fill_nested(text: &str, lookup: &dyn Fn(&str) -> Option<String>, levels: usiz
         rest = later;
     }
     filled + rest
-}
-
-/// Splits a text that starts with `{` into what the braces contain and what follows them.
-pub(super) fn braced(text: &str) -> Option<(&str, &str)> {
-    let inner = text.strip_prefix('{')?;
-    let mut depth = 1;
-    let end = inner.find(|letter| {
-        depth += i32::from(letter == '{') - i32::from(letter == '}');
-        depth == 0
-    })?;
-    Some((&inner[..end], &inner[end + 1..]))
 }
 
 /// The first variable that [`fill`] has left in a value.

@@ -2,7 +2,9 @@
 
 use std::path::Path;
 
-use super::env::{self, Env};
+use text::dotenv::braced;
+
+use super::env::Env;
 use super::files::{self, pattern};
 use super::yaml::{self, Node, Value};
 
@@ -98,7 +100,7 @@ fn flatten(key: &str, node: &Node, properties: &mut Env) {
 fn resolve(text: &str, properties: &Env, env: &Env, levels: usize) -> String {
     let (mut filled, mut rest) = (String::new(), text);
     while let Some(start) = rest.find("${").filter(|_| levels > 0 && filled.len() < VALUE_BYTES_MAX) {
-        let Some((reference, later)) = env::braced(&rest[start + 1..]) else { break };
+        let Some((reference, later)) = braced(&rest[start + 1..]) else { break };
         let (name, default) =
             reference.split_once(':').map_or((reference, None), |(name, value)| (name, Some(value)));
         let value = env.get(&variable_of(name)).or(properties.get(name)).map(String::as_str).or(default);

@@ -1,15 +1,14 @@
 //! Collects the variables that a command may see: from the test file, our environment and `.env*` files.
-//!
-//! Dotenv libraries differ in syntax. This parser accepts what any of them would, and skips the rest.
 
 use std::fmt;
 use std::fs::{self, File};
 use std::io::Read;
 use std::path::{Path, PathBuf};
 
+use text::dotenv::{VALUE_BYTES_MAX, assignments, braced};
 use text::{clip, one_line};
 
-use crate::limits::{ENV_FILE_BYTES_MAX, ENV_FILES_MAX, ENV_SETTINGS_MAX, ENV_VALUE_BYTES_MAX};
+use crate::limits::{ENV_FILE_BYTES_MAX, ENV_FILES_MAX, ENV_SETTINGS_MAX};
 
 /// How many parent folders of a command's working directory are searched for `.env*` files.
 const LEVELS_MAX: usize = 6;
@@ -177,49 +176,9 @@ fn is_name_letter(letter: char) -> bool {
     letter.is_ascii_alphanumeric() || letter == '_'
 }
 
-/// Parses a `.env` file. Tries every line as an assignment, so that an unclosed quote hides no later one.
+/// The variables of a `.env` file. Those inside quotes count too, so that an unclosed quote hides no later one.
 fn parse(text: &str) -> Vec<(String, String)> {
-    let mut pairs = Vec::new();
-    let mut rest = text;
-    while !rest.is_empty() && pairs.len() < ENV_SETTINGS_MAX {
-        pairs.extend(assignment(rest));
-        rest = rest.split_once('\n').map_or("", |(_, later)| later);
-    }
-    pairs
-}
-
-/// Parses the `NAME=value` that starts on the first line of `text`. A quoted value may span lines.
-fn assignment(text: &str) -> Option<(String, String)> {
-    let blank = [' ', '\t', '\u{a0}'];
-    let text = text.trim_start_matches(blank);
-    let text = text.strip_prefix("export").filter(|rest| rest.starts_with(blank)).unwrap_or(text);
-    let text = text.trim_start_matches(blank);
-    let (name, rest) = text.split_at(text.find(|letter| !is_name_letter(letter) && !".-".contains(letter))?);
-    let rest = rest.trim_start_matches(blank);
-    let rest = rest.strip_prefix('=').or_else(|| rest.strip_prefix(": "))?.trim_start_matches(blank);
-    let value = quoted(rest).unwrap_or_else(|| {
-        let line = rest.lines().next().unwrap_or_default();
-        let comment = line.match_indices('#').find(|(at, _)| *at == 0 || line[..*at].ends_with(blank));
-        line[..comment.map_or(line.len(), |(at, _)| at)].trim().to_owned()
-    });
-    (!name.is_empty() && value.len() <= ENV_VALUE_BYTES_MAX).then(|| (name.to_owned(), value))
-}
-
-fn quoted(text: &str) -> Option<String> {
-    let mut letters = text.chars().take(ENV_VALUE_BYTES_MAX);
-    let quote = letters.next().filter(|letter| "\"'`".contains(*letter))?;
-    let mut value = String::new();
-    loop {
-        match letters.next()? {
-            letter if letter == quote => return Some(value),
-            '\\' if quote == '"' => match letters.next()? {
-                'n' => value.push('\n'),
-                escaped @ ('"' | '\\') => value.push(escaped),
-                other => value.extend(['\\', other]),
-            },
-            letter => value.push(letter),
-        }
-    }
+    assignments(text).take(ENV_SETTINGS_MAX).map(|found| (found.name, found.value)).collect()
 }
 
 /// Replaces `$NAME`, `${NAME}` and `${NAME:-default}`. A name without a value stays as it is written.
@@ -228,7 +187,7 @@ fn expand<'a>(text: &str, lookup: &impl Fn(&str) -> Option<&'a str>, references_
     let mut rest = text;
     while let Some((before, after)) = rest.split_once('$') {
         expanded.push_str(before);
-        let (reference, later) = match after.strip_prefix('{').and_then(braced) {
+        let (reference, later) = match braced(after) {
             Some(parts) => parts,
             None => after.split_at(after.find(|letter| !is_name_letter(letter)).unwrap_or(after.len())),
         };
@@ -236,7 +195,7 @@ fn expand<'a>(text: &str, lookup: &impl Fn(&str) -> Option<&'a str>, references_
             reference.split_at(reference.find(|letter| !is_name_letter(letter)).unwrap_or(reference.len()));
         let default = operation.trim_start_matches(':').strip_prefix('-');
         let mut value = None;
-        if *references_left > 0 && expanded.len() < ENV_VALUE_BYTES_MAX {
+        if *references_left > 0 && expanded.len() < VALUE_BYTES_MAX {
             *references_left -= 1;
             // Use the default for a self-reference such as `A=${A:-default}`.
             value = lookup(name).filter(|value| *value != text && !value.is_empty()).or(default);
@@ -248,14 +207,4 @@ fn expand<'a>(text: &str, lookup: &impl Fn(&str) -> Option<&'a str>, references_
         rest = later;
     }
     expanded + rest
-}
-
-/// Splits the text after a `{` at the matching `}`, into the content and the remainder.
-fn braced(text: &str) -> Option<(&str, &str)> {
-    let mut depth = 1;
-    let end = text.find(|letter| {
-        depth += i32::from(letter == '{') - i32::from(letter == '}');
-        depth == 0
-    })?;
-    Some((&text[..end], &text[end + 1..]))
 }
