@@ -3,6 +3,7 @@
 pub(crate) mod highlight;
 pub(crate) mod icon;
 pub mod labels;
+pub(crate) mod lexer;
 pub mod result_side;
 pub(crate) mod switch;
 pub(crate) mod tile;

@@ -1,6 +1,6 @@
 //! Puts plain pasted SQL into the sections of a script. The user sees the result and can move the markers.
 
-use crate::ui::highlight::token;
+use crate::ui::lexer::{Kind, SQL};
 
 const SESSION_MARKER: &str = "-- @session client x2";
 const SESSION_HINT: &str = "-- Write the statements of one request here. Two clients run them at once.";
@@ -63,19 +63,14 @@ fn directive(line: &str) -> Option<String> {
 /// Splits a text at its semicolons, except those in strings, comments and the bodies of functions and triggers.
 fn statements(text: &str) -> Vec<Statement> {
     let (mut all, mut word, mut depth, mut at) = (Vec::new(), None::<String>, 0_usize, 0);
-    while let Some(first) = text[at..].chars().next() {
-        let rest = &text[at..];
-        let (class, length) = match dollar_quoted(rest) {
-            Some(length) => ("value", length),
-            None => token(rest, first, at == 0 || text[..at].ends_with('\n')),
-        };
-        let piece = rest[..length].to_ascii_lowercase();
-        at += length;
+    while let Some((kind, token)) = SQL.token_at(text, at) {
+        let piece = token.to_ascii_lowercase();
+        at += dollar_quoted(&text[at..]).unwrap_or(token.len());
         match (piece.as_str(), word.as_deref()) {
             (";", _) if depth == 0 => all.extend(word.take().map(|word| Statement { word, end: at })),
             ("begin" | "case", Some("create")) => depth += 1,
             ("end", _) => depth = depth.saturating_sub(1),
-            (_, None) if first.is_alphabetic() && class != "comment" => word = Some(piece),
+            (_, None) if matches!(kind, Kind::Keyword | Kind::Name) => word = Some(piece),
             _ => {}
         }
     }

@@ -1,15 +1,15 @@
 //! Renders the list of recipes and each recipe on the server.
 
 pub mod content;
-mod highlight;
 pub mod links;
+mod syntax;
 
 use leptos::prelude::*;
 use model::shop::scenes::SceneSpec;
 use model::spec::catalog::Catalog;
 
 use self::content::{Ports, Recipe};
-use self::highlight::{Language, highlighted};
+use self::syntax::{GO, JAVA, PYTHON, TYPESCRIPT};
 use super::search::whole_catalog;
 use super::symptoms::{self, content as symptoms_content};
 use crate::dashboard::scene_link::scene_address;
@@ -19,6 +19,8 @@ use crate::learn::subject::{self, Page, Subject};
 use crate::platform::reactive::Each;
 use crate::playground::example_link::EXAMPLE;
 use crate::routes::not_found::Lost;
+use crate::ui::highlight;
+use crate::ui::lexer::{self, Syntax};
 
 /// Says how the code is tested.
 const TESTED: &str = "Our tests run these handlers on PostgreSQL at three isolation levels, with concurrent requests, \
@@ -254,34 +256,32 @@ fn ways_to_try(recipe: &Recipe, catalog: &Catalog) -> Vec<AnyView> {
 
 /// The contents of the sections, in the order of [`SECTIONS`].
 fn files(&Recipe { name, files, .. }: &Recipe) -> Vec<Vec<AnyView>> {
-    let own = |file_name: &str, text, language| file(format!("{name}/{file_name}"), text, language);
+    let own = |file_name: &str, text, syntax| file(format!("{name}/{file_name}"), text, syntax);
     let note = |text: &'static str| view! { <p class="quiet">{with_code(text)}</p> }.into_any();
-    let mut typescript = vec![own("handler.ts", files.typescript, Language::TypeScript)];
+    let mut typescript = vec![own("handler.ts", files.typescript, &TYPESCRIPT)];
     if files.typescript.contains("../transaction.js") {
-        typescript.push(file("transaction.ts".to_owned(), TRANSACTION, Language::TypeScript));
+        typescript.push(file("transaction.ts".to_owned(), TRANSACTION, &TYPESCRIPT));
     }
-    typescript.push(file("pool.ts".to_owned(), POOL, Language::TypeScript));
-    let sql = vec![
-        own("schema.sql", files.schema, Language::Sql),
-        own("queries.sql", files.queries, Language::Sql),
-    ];
+    typescript.push(file("pool.ts".to_owned(), POOL, &TYPESCRIPT));
+    let sql =
+        vec![own("schema.sql", files.schema, &lexer::SQL), own("queries.sql", files.queries, &lexer::SQL)];
     let mut sections =
-        vec![sql, typescript, vec![note(AUTOCOMMIT), own("handler.py", files.python, Language::Python)]];
+        vec![sql, typescript, vec![note(AUTOCOMMIT), own("handler.py", files.python, &PYTHON)]];
     if let Some(ports) = Ports::of(name) {
         sections.push(vec![
             note(JAVA_NOTE),
-            own("Handler.java", ports.java, Language::Java),
+            own("Handler.java", ports.java, &JAVA),
             spring_traps(ports.spring_traps),
-            file("Database.java".to_owned(), DATABASE, Language::Java),
+            file("Database.java".to_owned(), DATABASE, &JAVA),
         ]);
-        sections.push(vec![note(GO_NOTE), own("handler.go", ports.go, Language::Go)]);
+        sections.push(vec![note(GO_NOTE), own("handler.go", ports.go, &GO)]);
     }
     sections
 }
 
 fn operations(recipe: &str) -> Option<AnyView> {
     let (path, text) = (format!("{recipe}/operations.sql"), content::operations_of(recipe)?);
-    Some(file_with_testid("recipe-operations", path, text, Language::Sql))
+    Some(file_with_testid("recipe-operations", path, text, &lexer::SQL))
 }
 
 fn spring_traps(traps: &'static [&'static str]) -> AnyView {
@@ -295,11 +295,11 @@ fn spring_traps(traps: &'static [&'static str]) -> AnyView {
 }
 
 /// One file with its button, which `copy.js` operates.
-fn file(path: String, text: &'static str, language: Language) -> AnyView {
-    file_with_testid("recipe-file", path, text, language)
+fn file(path: String, text: &'static str, syntax: &Syntax) -> AnyView {
+    file_with_testid("recipe-file", path, text, syntax)
 }
 
-fn file_with_testid(testid: &'static str, path: String, text: &'static str, language: Language) -> AnyView {
+fn file_with_testid(testid: &'static str, path: String, text: &'static str, syntax: &Syntax) -> AnyView {
     let (label, name) = (content::copy(&path), path.clone());
     view! {
         <div class="recipe-file" data-testid=testid data-path=path.clone()>
@@ -308,7 +308,7 @@ fn file_with_testid(testid: &'static str, path: String, text: &'static str, lang
                 <span class="quiet" role="status" data-copied="Copied" data-selected=SELECTED></span>
                 <button type="button" class="button" aria-label=label data-copy="">{content::COPY}</button>
             </div>
-            <pre tabindex="0" role="group" aria-label=path.clone()><code>{highlighted(text, language)}</code></pre>
+            <pre tabindex="0" role="group" aria-label=path.clone()><code>{highlight::view_in(syntax, text)}</code></pre>
         </div>
     }
     .into_any()

@@ -4,24 +4,22 @@ use check_report::Step;
 
 use super::{ACTORS_MIN, Action, Moment, Timeline, labels};
 use crate::pictures::step_view::{Kind, Line, State, Trace};
+use crate::ui::lexer::{self, SQL};
 
 /// The words of a statement outside its strings and comments, in lower case. A semicolon is a word.
 fn tokens(sql: &str) -> Vec<String> {
-    let (mut tokens, mut rest) = (Vec::new(), sql);
-    let is_part_of_name = |letter: char| letter.is_alphanumeric() || matches!(letter, '_' | '.' | '"' | '`');
-    while let Some(first) = rest.chars().next() {
-        let skipped = [("'", "'"), ("--", "\n"), ("/*", "*/")].into_iter().find_map(|(open, close)| {
-            Some(rest.strip_prefix(open)?.split_once(close).map_or("", |(_, after)| after))
-        });
-        let length = rest.find(|letter| !is_part_of_name(letter)).unwrap_or(rest.len());
-        let (token, after) = rest.split_at(length.max(first.len_utf8()));
-        if skipped.is_none() && (length > 0 || first == ';') {
-            let name = token.rsplit('.').next().unwrap_or(token);
-            tokens.push(name.trim_matches(['"', '`']).to_lowercase());
+    let mut words = Vec::new();
+    for (kind, token) in SQL.tokens(sql) {
+        match kind {
+            // A name loses its schema.
+            lexer::Kind::Other if token == "." => drop(words.pop()),
+            lexer::Kind::Other if token != ";" => {}
+            lexer::Kind::Comment | lexer::Kind::Section => {}
+            lexer::Kind::Value if token.starts_with('\'') => {}
+            _ => words.push(token.trim_matches(['"', '`']).to_lowercase()),
         }
-        rest = skipped.unwrap_or(after);
     }
-    tokens
+    words
 }
 
 impl Action {
