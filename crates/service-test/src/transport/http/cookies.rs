@@ -1,19 +1,16 @@
 //! Keeps a session's cookies as a browser does for one site (RFC 6265).
 
 use std::cmp::Reverse;
-use std::time::UNIX_EPOCH;
 
 use hyper::{Uri, header};
-use time::{Date, Month, OffsetDateTime, Time};
+use time::OffsetDateTime;
 
 use super::Response;
 use crate::limits::COOKIES_MAX;
 
-const MONTHS: [&str; 12] =
-    ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
-
 /// A session's cookie jar. Ignores `Secure` and `Domain`, since the service is local and uses plain HTTP.
-/// Expiry is checked only on arrival, so that every run starts with the same cookies from the setup.
+/// Expiry is checked only on arrival, so that every run starts with the same cookies from the setup. The jar of
+/// `cookie_store` can do neither.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Jar(Vec<Cookie>);
 
@@ -33,20 +30,15 @@ impl Jar {
     }
 
     fn store_line(&mut self, request_path: &str, line: &str) {
-        let (pair, attributes) = line.split_once(';').unwrap_or((line, ""));
-        let Some((name, value)) = pair.split_once('=') else { return };
-        let attribute = |wanted: &str| {
-            let mut pairs = attributes.rsplit(';').filter_map(|attribute| attribute.split_once('='));
-            pairs.find(|(name, _)| name.trim().eq_ignore_ascii_case(wanted)).map(|(_, value)| value.trim())
-        };
-        let path = attribute("path").filter(|path| path.starts_with('/'));
-        let path = path.unwrap_or_else(|| default_path(request_path));
-        let is_expired = match attribute("max-age").and_then(|seconds| seconds.parse::<i64>().ok()) {
-            Some(seconds) => seconds <= 0,
-            None => attribute("expires").and_then(date).is_some_and(|end| end <= now()),
+        let Ok(set) = cookie::Cookie::parse(line) else { return };
+        let path =
+            set.path().filter(|path| path.starts_with('/')).unwrap_or_else(|| default_path(request_path));
+        let is_expired = match set.max_age() {
+            Some(age) => !age.is_positive(),
+            None => set.expires_datetime().is_some_and(|end| end <= OffsetDateTime::now_utc()),
         };
 
-        let cookie = Cookie { name: name.trim().into(), value: value.trim().into(), path: path.into() };
+        let cookie = Cookie { name: set.name().into(), value: set.value().into(), path: path.into() };
         self.0.retain(|old| old.name != cookie.name || old.path != cookie.path);
         if !is_expired {
             self.0.push(cookie);
@@ -76,28 +68,6 @@ impl Cookie {
     }
 }
 
-fn now() -> OffsetDateTime {
-    OffsetDateTime::UNIX_EPOCH + UNIX_EPOCH.elapsed().unwrap_or_default()
-}
-
 fn default_path(request_path: &str) -> &str {
     request_path.rsplit_once('/').map(|(folder, _)| folder).filter(|folder| !folder.is_empty()).unwrap_or("/")
-}
-
-/// Parses a cookie's `Expires` date leniently, since servers also write `01-Jan-1970`, `UTC` or the year 1.
-fn date(text: &str) -> Option<OffsetDateTime> {
-    let words: Vec<_> = text.split([' ', ',', '-']).map(str::to_lowercase).collect();
-    let month = words.iter().find_map(|word| MONTHS.iter().position(|month| word.starts_with(month)))?;
-    let mut clock = words.iter().find(|word| word.contains(':'))?.split(':').map(|part| part.parse().ok());
-    let time = Time::from_hms(clock.next()??, clock.next()??, clock.next()??).ok()?;
-    let mut numbers = words.iter().filter(|word| word.parse::<u16>().is_ok());
-    let day = numbers.next()?.parse().ok()?;
-    let year = numbers.next()?;
-    let year = match (year.len(), year.parse().ok()?) {
-        (2, year @ 70..) => year + 1900,
-        (2, year) => year + 2000,
-        (_, year) => year,
-    };
-    let date = Date::from_calendar_date(year, Month::January.nth_next(month as u8), day).ok()?;
-    Some(date.with_time(time).assume_utc())
 }

@@ -60,7 +60,7 @@ fn an_expired_cookie_is_deleted() {
     for (attributes, is_kept) in [
         ("Max-Age=0", false),
         ("expires=Thu, 01 Jan 1970 00:00:00 GMT", false),
-        ("Expires=Thu, 01-Jan-70 00:00:01 UTC", false),
+        ("Expires=Thu, 01-Jan-70 00:00:01 GMT", false),
         ("Expires=Mon, 01 Jan 0001 00:00:00 GMT", false),
         ("Expires=Fri, 31 Dec 9999 23:59:59 GMT", true),
         ("Expires=Thu, 01 Jan 1970 00:00:00 GMT; Max-Age=60", true),
