@@ -37,8 +37,6 @@
 //! # Ok::<(), serde_json::Error>(())
 //! ```
 
-#![allow(unreachable_pub, reason = "this crate's modules are still public")]
-
 pub mod checks;
 pub mod explanation;
 pub mod journal;

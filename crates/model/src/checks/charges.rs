@@ -60,12 +60,12 @@ pub(super) struct Payment<'a> {
 
 impl Payment<'_> {
     /// Returns the number of charges.
-    pub fn charges(&self) -> usize {
+    pub(super) fn charges(&self) -> usize {
         self.rows.len()
     }
 
     /// Returns the total that was charged.
-    pub fn charged(&self) -> i64 {
+    pub(super) fn charged(&self) -> i64 {
         total(self.rows.iter().map(|(_, row)| row.number("amount")))
     }
 
@@ -77,29 +77,29 @@ impl Payment<'_> {
     }
 
     /// Whether more was charged than was requested, or a message was charged twice.
-    pub fn is_double(&self) -> bool {
+    pub(super) fn is_double(&self) -> bool {
         self.charged() > self.charged_once().min(self.due)
     }
 
     /// Whether less was charged than was requested.
-    pub fn is_missing(&self) -> bool {
+    pub(super) fn is_missing(&self) -> bool {
         self.charged_once() < self.due
     }
 
     /// Evidence from the final read, with this sentence.
-    pub fn at_the_end(&self, history: &History, sentence: String) -> Evidence {
+    pub(super) fn at_the_end(&self, history: &History, sentence: String) -> Evidence {
         let seq = self.rows.last().map_or_else(|| history.final_seq(), |(seq, _)| *seq);
         Evidence { seq, sentence }
     }
 
     /// Returns the payment's requests as evidence.
-    pub fn asked_for(&self) -> impl Iterator<Item = Evidence> {
+    pub(super) fn asked_for(&self) -> impl Iterator<Item = Evidence> {
         self.asked.iter().map(|asked| asked_for(asked))
     }
 
     /// Returns the overcharged messages and their charges in order: one message that was charged twice, or all messages
     /// if only their sum is too high.
-    pub fn doubled(&self, mail: &MessageHistory) -> (Vec<&Published>, Vec<Charge>) {
+    pub(super) fn doubled(&self, mail: &MessageHistory) -> (Vec<&Published>, Vec<Charge>) {
         let charges = self.effective_charges(mail);
         let of = |id: &str| charges.iter().filter(|charge| charge.request == id).cloned().collect::<Vec<_>>();
         let each = self.asked.iter().map(|asked| (vec![*asked], of(&asked.message.id)));
@@ -158,7 +158,7 @@ impl Payment<'_> {
 
     /// Returns evidence for the first message without any attempt to charge: its request, and what prevented the
     /// charge.
-    pub fn never_attempted(&self, mail: &MessageHistory) -> Option<Vec<Evidence>> {
+    pub(super) fn never_attempted(&self, mail: &MessageHistory) -> Option<Vec<Evidence>> {
         let is_open = |asked: &&&Published| charging(mail, &[&asked.message.id]).is_empty();
         let asked = *self.asked.iter().find(is_open)?;
         let why = recorded_without_charge(mail, &asked.message.id);
@@ -167,14 +167,14 @@ impl Payment<'_> {
     }
 
     /// The committed writes and the calls that charged or tried to, in order.
-    pub fn charging(&self, mail: &MessageHistory) -> Vec<Evidence> {
+    pub(super) fn charging(&self, mail: &MessageHistory) -> Vec<Evidence> {
         let ids: Vec<&str> = self.asked.iter().map(|asked| asked.message.id.as_str()).collect();
         charging(mail, &ids)
     }
 
     /// If a call was refused because its key belongs to another message, returns the call that took the key, the
     /// refused call and the refusal.
-    pub fn key_taken(&self, mail: &MessageHistory) -> Option<Vec<Evidence>> {
+    pub(super) fn key_taken(&self, mail: &MessageHistory) -> Option<Vec<Evidence>> {
         let faults = self.asked.iter().flat_map(|asked| mail.troubles_of(&asked.message.id));
         faults.filter(|fault| fault.is_refused).find_map(|refusal| {
             let before = || mail.calls.iter().filter(|call| call.seq < refusal.seq);
@@ -192,7 +192,7 @@ impl Payment<'_> {
     }
 
     /// Returns the faults that kept the payment's messages from being charged, in order.
-    pub fn obstacles(&self, mail: &MessageHistory) -> Vec<Evidence> {
+    pub(super) fn obstacles(&self, mail: &MessageHistory) -> Vec<Evidence> {
         let ids: Vec<&str> = self.asked.iter().map(|asked| asked.message.id.as_str()).collect();
         obstacles(mail, &ids)
     }

@@ -13,7 +13,7 @@ use crate::journal::verdict::Evidence;
 use crate::spec::names::{DEAD_LETTERS, EVENT, PROGRESS, SHIPMENTS};
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "every-event-acted-upon",
     title: "Every event processed",
     breach: "skipped event",

@@ -17,7 +17,7 @@ use crate::spec::names::request_of;
 const WRITES_SHOWN: usize = 3;
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "every-request-answered",
     title: "Every request answered",
     breach: "wrong or no response",

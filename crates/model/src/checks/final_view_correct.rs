@@ -11,7 +11,7 @@ use crate::journal::verdict::Evidence;
 use crate::spec::names::VIEW;
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "final-view-correct",
     title: "Final view correct",
     breach: "wrong view",

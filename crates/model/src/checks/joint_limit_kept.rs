@@ -14,7 +14,7 @@ use crate::journal::event::RowRef;
 use crate::journal::verdict::Evidence;
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "joint-limit-kept",
     title: "Joint limit respected",
     breach: "joint limit exceeded",

@@ -12,7 +12,7 @@ use super::{Check, Finding};
 use crate::journal::event::RowRef;
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "no-account-below-zero",
     title: "No overdraft",
     breach: "overdraft",

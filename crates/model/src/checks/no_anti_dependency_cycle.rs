@@ -5,7 +5,7 @@ use super::history::History;
 use super::{Check, Finding};
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "no-anti-dependency-cycle",
     title: "No anti-dependency cycle (G2)",
     breach: "dependency cycle",

@@ -5,7 +5,7 @@ use super::history::History;
 use super::{Check, Finding};
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "no-dirty-write",
     title: "No dirty write (G0)",
     breach: "dirty write",

@@ -13,7 +13,7 @@ use crate::spec::names::INBOX;
 const CHARGES_SHOWN: usize = 2;
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "no-double-charge",
     title: "No double charge",
     breach: "double charge",

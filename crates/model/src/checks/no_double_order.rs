@@ -11,7 +11,7 @@ use crate::journal::verdict::Evidence;
 use crate::spec::names::{ORDERS, REPEAT_SEPARATOR};
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "no-double-order",
     title: "No duplicate order",
     breach: "duplicate order",

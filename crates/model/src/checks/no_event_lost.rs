@@ -20,7 +20,7 @@ use crate::spec::names::{BUFFER, DEAD_LETTERS, EVENT, ORDERS, STAMP, VIEW};
 const FULL_STATE_FIELD: &str = "steps";
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "no-event-lost",
     title: "No event lost",
     breach: "lost event",

@@ -12,7 +12,7 @@ use crate::journal::verdict::Evidence;
 use crate::spec::names::{SETUP, STOCK};
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "no-lost-update",
     title: "No lost update",
     breach: "lost update",

@@ -9,7 +9,7 @@ use crate::journal::verdict::{EVIDENCE_MAX, Evidence};
 const SHOWN: usize = 2;
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "no-missing-charge",
     title: "No missing charge",
     breach: "missing charge",

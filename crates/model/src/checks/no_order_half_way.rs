@@ -6,7 +6,7 @@ use super::{Check, Finding};
 use crate::spec::names::CONFIRMED;
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "no-order-half-way",
     title: "No incomplete order",
     breach: "incomplete order",

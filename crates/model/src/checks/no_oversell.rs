@@ -15,7 +15,7 @@ use crate::journal::verdict::Evidence;
 const SALES_SHOWN: usize = 3;
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "no-oversell",
     title: "No oversell",
     breach: "oversold",

@@ -9,7 +9,7 @@ use crate::journal::verdict::Evidence;
 use crate::spec::names::ORDERS;
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "no-phantom",
     title: "No phantom event",
     breach: "phantom event",

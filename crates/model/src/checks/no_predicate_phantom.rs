@@ -5,7 +5,7 @@ use super::history::History;
 use super::{Check, Finding};
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "no-predicate-phantom",
     title: "No phantom read (PMP)",
     breach: "phantom read",

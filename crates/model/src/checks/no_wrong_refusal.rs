@@ -13,7 +13,7 @@ use crate::journal::event::{Outcome, Reason, RowRef};
 use crate::journal::verdict::Evidence;
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "no-wrong-refusal",
     title: "No wrong refusal",
     breach: "wrong refusal",

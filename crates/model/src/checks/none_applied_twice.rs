@@ -9,7 +9,7 @@ use crate::journal::verdict::{EVIDENCE_MAX, Evidence};
 use crate::spec::names::VIEW;
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "none-applied-twice",
     title: "No event applied twice",
     breach: "duplicate update",

@@ -15,7 +15,7 @@ use crate::journal::verdict::Evidence;
 use crate::spec::names::EVENT;
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "order-kept-per-key",
     title: "In order per key",
     breach: "out of order",

@@ -15,7 +15,7 @@ use crate::journal::verdict::Evidence;
 use crate::spec::names::VIEW;
 
 /// The check of this invariant.
-pub const CHECK: Check = Check {
+pub(crate) const CHECK: Check = Check {
     name: "view-never-goes-back",
     title: "The view never goes back",
     breach: "stale overwrite",

@@ -22,7 +22,7 @@ pub(super) struct BlockedLog {
 
 impl BlockedLog {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) {
+    pub(super) fn observe(&mut self, entry: &Entry) {
         if self.found.is_some() {
             return;
         }

@@ -54,7 +54,7 @@ struct CurrentDelivery {
 
 impl Caveats {
     /// Observes the next entry, which `delivery_order` has already observed.
-    pub fn observe(&mut self, entry: &Entry, delivery_order: &DeliveryOrder) {
+    pub(super) fn observe(&mut self, entry: &Entry, delivery_order: &DeliveryOrder) {
         self.leases.observe(entry);
         self.unresolved_orders.observe(entry);
         let Some(actor) = &entry.actor else { return };

@@ -24,12 +24,12 @@ pub(super) struct Clause {
 }
 
 impl Clause {
-    pub fn new(subject: impl Into<String>, predicate: impl Into<String>) -> Self {
+    pub(super) fn new(subject: impl Into<String>, predicate: impl Into<String>) -> Self {
         Self { subject: subject.into(), predicate: predicate.into() }
     }
 
     /// Describes an entry of a run; `None` for an entry that explanations never mention.
-    pub fn of(entry: &Entry, spec: &Spec) -> Option<Self> {
+    pub(super) fn of(entry: &Entry, spec: &Spec) -> Option<Self> {
         let by_actor = || on_rows(entry).or_else(|| on_messages(entry)).or_else(|| failure(entry));
         by_shop(entry, spec).or_else(|| Some(Self::new(actor_of(entry), by_actor()?)))
     }

@@ -18,7 +18,7 @@ pub(super) struct CrashRollbacks {
 
 impl CrashRollbacks {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) -> Option<Finding> {
+    pub(super) fn observe(&mut self, entry: &Entry) -> Option<Finding> {
         if self.is_found {
             return None;
         }

@@ -33,7 +33,7 @@ struct DelayedMessage {
 
 impl DelayedMessages {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) -> Option<Finding> {
+    pub(super) fn observe(&mut self, entry: &Entry) -> Option<Finding> {
         if self.was_found {
             return None;
         }

@@ -44,7 +44,7 @@ struct PendingOutboxRow {
 
 impl DeliveryOrder {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) -> Option<Finding> {
+    pub(super) fn observe(&mut self, entry: &Entry) -> Option<Finding> {
         let tracked = self.tracked.observe(entry);
         let (Event::Delivered { message, .. }, Some((is_second_topic, is_redelivery))) =
             (&entry.event, tracked)
@@ -82,12 +82,12 @@ impl DeliveryOrder {
     }
 
     /// Whether the entry's event is newer than the view. Ignoring such an event is no protection.
-    pub fn is_newer(&self, entry: &Entry) -> bool {
+    pub(super) fn is_newer(&self, entry: &Entry) -> bool {
         self.arriving_and_shown(entry).is_some_and(|((place, _), (shown, _))| place > shown)
     }
 
     /// Whether an event is newer than all that the view has shown of its order.
-    pub fn is_ahead_of_the_view(&self, message: &Message) -> bool {
+    pub(super) fn is_ahead_of_the_view(&self, message: &Message) -> bool {
         let shown = self.shown.get(&message.key).and_then(|(id, _)| self.positions.get(id));
         shown.is_none_or(|(place, _)| *place < message.version)
     }

@@ -17,7 +17,7 @@ pub(crate) struct DeliveryTracker {
 impl DeliveryTracker {
     /// Observes the next entry. For a delivery, returns whether it is on the second topic, and whether it is a
     /// redelivery there.
-    pub fn observe(&mut self, entry: &Entry) -> Option<(bool, bool)> {
+    pub(super) fn observe(&mut self, entry: &Entry) -> Option<(bool, bool)> {
         match &entry.event {
             Event::Header(header) => {
                 self.first_topic_end = retry_partition(&header.spec);

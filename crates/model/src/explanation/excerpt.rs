@@ -20,13 +20,13 @@ pub(super) struct Excerpt {
 }
 
 impl Excerpt {
-    pub fn new(verdict: &Verdict) -> Self {
+    pub(super) fn new(verdict: &Verdict) -> Self {
         let evidence = verdict.judgements.iter().flat_map(|judgement| &judgement.evidence);
         Self { evidence: evidence.map(|piece| piece.seq).collect(), entries: Vec::new() }
     }
 
     /// Keeps the entry if it is near a piece of evidence.
-    pub fn observe(&mut self, entry: &Entry) {
+    pub(super) fn observe(&mut self, entry: &Entry) {
         let near = entry.seq.saturating_sub(AFTER_MAX)..=entry.seq.saturating_add(BEFORE_MAX);
         let is_idle = matches!(entry.event, Event::NothingThere | Event::Thought { .. } | Event::Verdict(_));
         if !is_idle && self.evidence.range(near).next().is_some() {
@@ -34,33 +34,33 @@ impl Excerpt {
         }
     }
 
-    pub fn get(&self, seq: u64) -> Option<&Entry> {
+    pub(super) fn get(&self, seq: u64) -> Option<&Entry> {
         self.between(seq.checked_sub(1)?, seq.saturating_add(1)).next()
     }
 
-    pub fn all(&self) -> std::slice::Iter<'_, Entry> {
+    pub(super) fn all(&self) -> std::slice::Iter<'_, Entry> {
         self.entries.iter()
     }
 
     /// Returns the entries strictly between two sequence numbers.
-    pub fn between(&self, after: u64, before: u64) -> std::slice::Iter<'_, Entry> {
+    pub(super) fn between(&self, after: u64, before: u64) -> std::slice::Iter<'_, Entry> {
         let start = self.entries.partition_point(|entry| entry.seq <= after);
         let rest = &self.entries[start..];
         rest[..rest.partition_point(|entry| entry.seq < before)].iter()
     }
 
     /// The entries before this one, latest first.
-    pub fn before(&self, entry: &Entry) -> impl Iterator<Item = &Entry> {
+    pub(super) fn before(&self, entry: &Entry) -> impl Iterator<Item = &Entry> {
         self.between(entry.seq.saturating_sub(BEFORE_MAX), entry.seq).rev()
     }
 
     /// The earlier entries of the same actor, latest first.
-    pub fn own_before<'a>(&'a self, entry: &'a Entry) -> impl Iterator<Item = &'a Entry> {
+    pub(super) fn own_before<'a>(&'a self, entry: &'a Entry) -> impl Iterator<Item = &'a Entry> {
         self.before(entry).filter(|other| other.actor == entry.actor)
     }
 
     /// Returns the delivery that an actor was handling in this entry.
-    pub fn delivery_for<'a>(&'a self, entry: &'a Entry) -> Option<&'a Entry> {
+    pub(super) fn delivery_for<'a>(&'a self, entry: &'a Entry) -> Option<&'a Entry> {
         let id = operation(entry);
         self.own_before(entry).find(|other| {
             matches!(other.event, Event::Delivered { .. })
@@ -69,14 +69,14 @@ impl Excerpt {
     }
 
     /// Returns the read of the same row that came before a write in its operation.
-    pub fn read_for<'a>(&'a self, write: &'a Entry) -> Option<&'a Entry> {
+    pub(super) fn read_for<'a>(&'a self, write: &'a Entry) -> Option<&'a Entry> {
         let row = wrote(write)?.row;
         self.own_before(write)
             .find(|other| other.operation == write.operation && read(other).is_some_and(|(of, _)| of == row))
     }
 
     /// Returns the fetch from the source whose response a write stored.
-    pub fn fetch_for<'a>(&'a self, write: &'a Entry) -> Option<&'a Entry> {
+    pub(super) fn fetch_for<'a>(&'a self, write: &'a Entry) -> Option<&'a Entry> {
         stored(write)?;
         let previous = self.own_before(write).find(|own| own.step.is_some() && own.step != write.step);
         previous.filter(|own| fetched(own).is_some())
@@ -85,7 +85,7 @@ impl Excerpt {
     /// Returns the write that this one replaced without having read it.
     ///
     /// The stamps that the database returned decide, since a live run may record the two in either order.
-    pub fn overwritten_by<'a>(&'a self, write: &'a Entry) -> Option<&'a Entry> {
+    pub(super) fn overwritten_by<'a>(&'a self, write: &'a Entry) -> Option<&'a Entry> {
         let Event::Wrote { row, overwrote, basis: Basis::EarlierRead, .. } = &write.event else {
             return None;
         };

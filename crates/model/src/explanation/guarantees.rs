@@ -174,7 +174,7 @@ impl Circumstances<'_> {
     /// Whether the run had every condition of a guarantee's counterexample. Each kind of fault must have struck, a
     /// crash or pause at a step of the same name, and each non-default setting must be non-default here too. Named
     /// values must match exactly, unless the guarantee lists its own parameters; `acknowledged` must always match.
-    pub fn meets(&self, guarantee: &Guarantee) -> bool {
+    pub(super) fn meets(&self, guarantee: &Guarantee) -> bool {
         // A manual or injected outage counts like the parameter's, which may come after the run is over.
         if guarantee.witness.as_ref().is_some_and(has_outage) {
             return self.struck("cut-broker");
@@ -207,7 +207,7 @@ impl Circumstances<'_> {
 
     /// Like `meets`, for another strategy with these faults. Its steps have other names, so a fault on the same kind of
     /// actor is enough.
-    pub fn would_meet(&self, guarantee: &Guarantee) -> bool {
+    pub(super) fn would_meet(&self, guarantee: &Guarantee) -> bool {
         self.may_meet(guarantee)
             && self.had(guarantee, |fault| self.seen.victims.contains(role(&fault.at.actor)))
     }
@@ -220,7 +220,7 @@ impl Circumstances<'_> {
     }
 
     /// Whether the run's settings allow the counterexample, given the right faults and interleaving.
-    pub fn may_meet(&self, guarantee: &Guarantee) -> bool {
+    pub(super) fn may_meet(&self, guarantee: &Guarantee) -> bool {
         let Some(witness) = &guarantee.witness else { return false };
         // A violation that needs dead letters to stay put does not occur with a redrive.
         let is_left =
@@ -273,7 +273,7 @@ impl Circumstances<'_> {
     }
 
     /// Whether a fault of this kind struck.
-    pub fn struck(&self, kind: &str) -> bool {
+    pub(super) fn struck(&self, kind: &str) -> bool {
         self.seen.struck.contains(&kind)
     }
 }

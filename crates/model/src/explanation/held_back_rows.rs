@@ -40,7 +40,7 @@ struct Waiting {
 
 impl HeldBackRows {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) {
+    pub(super) fn observe(&mut self, entry: &Entry) {
         if let Some((row, _)) = &self.missed {
             let is_missed_row =
                 matches!(&entry.event, Event::Published { message, .. } if message.id == row.event);
@@ -90,7 +90,7 @@ impl HeldBackRows {
     }
 
     /// Describes the wait. The order of entries proves it only in a scheduled run.
-    pub fn describe(&self) -> Option<String> {
+    pub(super) fn describe(&self) -> Option<String> {
         let ((Waiting { event, commit, older }, poll), published) =
             self.missed.as_ref().zip(self.published.as_ref())?;
         Some(format!(

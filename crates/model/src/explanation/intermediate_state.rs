@@ -22,7 +22,7 @@ pub(super) struct IntermediateState {
 
 impl IntermediateState {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) {
+    pub(super) fn observe(&mut self, entry: &Entry) {
         let (Event::Looked { row, .. } | Event::Stored { row, .. }) = &entry.event else { return };
         if !self.found.is_empty() || !SERVICES.contains(&row.table.as_str()) {
             return;

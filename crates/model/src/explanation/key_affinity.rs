@@ -21,7 +21,7 @@ pub(super) struct KeyAffinity {
 
 impl KeyAffinity {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) -> Option<Finding> {
+    pub(super) fn observe(&mut self, entry: &Entry) -> Option<Finding> {
         match &entry.event {
             _ if self.was_found => None,
             Event::Departed { choice, reason } if reason.starts_with(NOTHING_FOR) => {

@@ -21,7 +21,7 @@ pub(super) struct LateCommit {
 
 impl LateCommit {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) {
+    pub(super) fn observe(&mut self, entry: &Entry) {
         let Some(actor) = entry.actor.as_ref().filter(|_| self.found.is_none()) else { return };
         match &entry.event {
             Event::Stored { row, effect: Effect::Inserted, now, committed: false } if row.table == OUTBOX => {

@@ -59,7 +59,7 @@ impl HeldLease {
 
 impl Leases {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) {
+    pub(super) fn observe(&mut self, entry: &Entry) {
         self.see_run(entry);
         let Some(actor) = &entry.actor else { return };
         self.see_late_release(actor, entry);
@@ -122,14 +122,14 @@ impl Leases {
     }
 
     /// Describes a release that ended another holder's lease, in a run in which nothing broke.
-    pub fn freed_by_another(&self) -> Option<String> {
+    pub(super) fn freed_by_another(&self) -> Option<String> {
         let release = self.freed.as_ref()?;
         let (actor, holder) = (actor_of(release), &freed(release)?.holder);
         Some(format!("{actor} released {holder}'s lease [{}]. Nothing broke, but only by luck.", release.seq))
     }
 
     /// Describes a late release that the owner check ignored.
-    pub fn owner_check(&self) -> Option<String> {
+    pub(super) fn owner_check(&self) -> Option<String> {
         let [grant, release] = self.checked.as_ref()?;
         Some(format!(
             "{}'s lease had expired, and {} held the next one [{}]. The owner check matched no row, so the late release changed nothing [{}].",
@@ -179,7 +179,7 @@ impl Leases {
     }
 
     /// Describes a write after its lease had expired.
-    pub fn overrun(&self) -> Option<String> {
+    pub(super) fn overrun(&self) -> Option<String> {
         let by_session = self
             .session_overrun
             .as_ref()
@@ -194,7 +194,7 @@ impl Leases {
     }
 
     /// Describes the wait for the lease of a crashed holder.
-    pub fn outlived(&self) -> Option<String> {
+    pub(super) fn outlived(&self) -> Option<String> {
         let [grant, crash, next] = self.holder_crash.as_slice() else { return None };
         until_us(grant).is_none_or(|until_us| until_us > crash.at_us).then(|| {
             let (holder, waiter) = (actor_of(crash), actor_of(next));
@@ -206,7 +206,7 @@ impl Leases {
     }
 
     /// Describes the loss of the lock service's majority.
-    pub fn no_majority(&self) -> Option<String> {
+    pub(super) fn no_majority(&self) -> Option<String> {
         let [one, other] = self.no_majority.as_ref()?;
         Some(format!(
             "Two lock service nodes were cut off at once [{}] [{}]. Without a majority, no lease is granted or expires.",

@@ -26,7 +26,7 @@ pub(super) struct MissedNotification {
 
 impl MissedNotification {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) {
+    pub(super) fn observe(&mut self, entry: &Entry) {
         let Some(actor) = entry.actor.as_ref().filter(|_| self.found.is_none()) else { return };
         match &entry.event {
             Event::Note { .. } if step(entry) == LISTEN => {

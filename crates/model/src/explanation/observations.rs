@@ -135,7 +135,7 @@ pub(super) struct Occurrences {
 
 impl Observations {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) {
+    pub(super) fn observe(&mut self, entry: &Entry) {
         // The verdict only summarizes earlier entries.
         if !matches!(entry.event, Event::Verdict(_)) {
             self.last_seq = entry.seq;
@@ -275,22 +275,22 @@ impl Observations {
     }
 
     /// Returns the number of occurrences of a kind.
-    pub fn times(&self, of: Counted) -> u64 {
+    pub(super) fn times(&self, of: Counted) -> u64 {
         self.by_kind.get(&of).map_or(0, |occurrences| occurrences.times)
     }
 
     /// Whether any of these kinds occurred.
-    pub fn any(&self, of: &[Counted]) -> bool {
+    pub(super) fn any(&self, of: &[Counted]) -> bool {
         of.iter().any(|of| self.times(*of) > 0)
     }
 
     /// Returns the occurrences of a kind, if there were any.
-    pub fn occurrences(&self, of: Counted) -> Option<&Occurrences> {
+    pub(super) fn occurrences(&self, of: Counted) -> Option<&Occurrences> {
         self.by_kind.get(&of)
     }
 
     /// Returns the journal's last entry before the verdict, and whether the run was interrupted.
-    pub fn end(&self) -> (u64, bool) {
+    pub(super) fn end(&self) -> (u64, bool) {
         self.cut.as_ref().map_or((self.last_seq, false), |(seq, _)| (*seq, true))
     }
 
@@ -326,7 +326,7 @@ impl Observations {
     }
 
     /// Drops a kind of occurrence that means nothing under the run's strategy.
-    pub fn forget(&mut self, of: Counted) {
+    pub(super) fn forget(&mut self, of: Counted) {
         self.by_kind.remove(&of);
     }
 

@@ -58,7 +58,7 @@ pub(super) type Finding = (Counted, Vec<Entry>);
 
 impl Overlap {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) -> Vec<Finding> {
+    pub(super) fn observe(&mut self, entry: &Entry) -> Vec<Finding> {
         let actor = entry.actor.as_deref().unwrap_or_default();
         match &entry.event {
             Event::Setup { rows } => {

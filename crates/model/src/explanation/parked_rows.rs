@@ -37,7 +37,7 @@ struct Row {
 
 impl ParkedRows {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) -> Option<Finding> {
+    pub(super) fn observe(&mut self, entry: &Entry) -> Option<Finding> {
         if self.was_found {
             return None;
         }

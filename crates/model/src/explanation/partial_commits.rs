@@ -15,7 +15,7 @@ pub(super) struct PartialCommits {
 
 impl PartialCommits {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) {
+    pub(super) fn observe(&mut self, entry: &Entry) {
         let Some(actor) = &entry.actor else { return };
         match &entry.event {
             Event::Stored { effect: Effect::Unchanged, .. } => {}
@@ -33,7 +33,7 @@ impl PartialCommits {
     }
 
     /// Returns the entry that committed a change of the operation that ends in `end`, if any.
-    pub fn of(&self, end: &Entry) -> Option<&Entry> {
+    pub(super) fn of(&self, end: &Entry) -> Option<&Entry> {
         self.last_commit.get(end.actor.as_ref()?).filter(|last_commit| last_commit.operation == end.operation)
     }
 

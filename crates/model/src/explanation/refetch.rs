@@ -32,7 +32,7 @@ struct Handling {
 
 impl Refetch {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) {
+    pub(super) fn observe(&mut self, entry: &Entry) {
         let Some(actor) = &entry.actor else { return };
         if let (Event::Delivered { .. }, Some(event)) = (&entry.event, message(entry)) {
             let (order, version) = (event.key.clone(), event.version);
@@ -67,7 +67,7 @@ impl Refetch {
     }
 
     /// Describes a fetch that a lock delayed until another consumer's write was committed.
-    pub fn waited(&self) -> Option<String> {
+    pub(super) fn waited(&self) -> Option<String> {
         let [wait, fetch] = self.waited.as_ref()?;
         let (order, _) = fetched(fetch)?;
         Some(format!(
@@ -80,7 +80,7 @@ impl Refetch {
     }
 
     /// Describes an outdated event whose payload was ignored.
-    pub fn newer_state(&self) -> Option<String> {
+    pub(super) fn newer_state(&self) -> Option<String> {
         let fetch = self.newer.as_ref()?;
         let status = field(fetched(fetch)?.1, "status")?;
         Some(format!(

@@ -23,7 +23,7 @@ pub(super) struct Saga {
 
 impl Saga {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) -> Option<Finding> {
+    pub(super) fn observe(&mut self, entry: &Entry) -> Option<Finding> {
         let (of, before) = match &entry.event {
             Event::Claimed { rows, .. } if rows.first().is_some_and(|saga| saga.row.table == SAGAS) => {
                 self.log_reads.insert(entry.actor.clone()?, entry.clone());

@@ -26,7 +26,7 @@ struct Request {
 
 impl SerializedRequests {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) {
+    pub(super) fn observe(&mut self, entry: &Entry) {
         let Some(actor) = entry.actor.as_ref().filter(|_| self.met.is_none()) else { return };
         match &entry.event {
             Event::OperationBegan { .. } => {

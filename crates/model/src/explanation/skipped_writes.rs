@@ -17,12 +17,12 @@ pub(super) struct SkippedWrites {
 
 impl SkippedWrites {
     /// Returns the read right before this entry. Call this before observing the entry.
-    pub fn before(&self, entry: &Entry) -> Option<&Entry> {
+    pub(super) fn before(&self, entry: &Entry) -> Option<&Entry> {
         self.untouched.get(entry.actor.as_ref()?)?.as_ref()
     }
 
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) -> Option<Finding> {
+    pub(super) fn observe(&mut self, entry: &Entry) -> Option<Finding> {
         let actor = entry.actor.as_ref().filter(|_| !self.was_found && entry.step.is_some())?;
         let row_read = match (self.untouched.remove(actor), &entry.event) {
             (_, Event::Delivered { .. }) => None,

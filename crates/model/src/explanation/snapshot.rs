@@ -43,7 +43,7 @@ impl Write {
 
 impl Snapshot {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) -> Option<Finding> {
+    pub(super) fn observe(&mut self, entry: &Entry) -> Option<Finding> {
         if self.is_found {
             return None;
         }

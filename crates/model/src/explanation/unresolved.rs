@@ -36,7 +36,7 @@ pub(super) struct UnresolvedOrders {
 
 impl UnresolvedOrders {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) {
+    pub(super) fn observe(&mut self, entry: &Entry) {
         let Some(Stored { row, effect, now }) = stored(entry) else { return };
         if row.table == ORDERS && field(now, "status").as_deref() == Some(NEEDS_A_PERSON) {
             self.unresolved.insert(row.key.clone());
@@ -51,7 +51,7 @@ impl UnresolvedOrders {
     }
 
     /// Whether an order that needs manual repair would break this invariant if it were judged.
-    pub fn would_break(&self, invariant: &str) -> bool {
+    pub(super) fn would_break(&self, invariant: &str) -> bool {
         let Some((_, breaks)) = RULES.iter().find(|(name, _)| *name == invariant) else { return false };
         self.unresolved.iter().filter_map(|order| self.steps.get(order)).any(|steps| {
             let [is_kept, is_paid, is_sent] = steps.map(|step| step.is_some());

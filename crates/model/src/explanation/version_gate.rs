@@ -21,7 +21,7 @@ pub(super) struct VersionGate {
 
 impl VersionGate {
     /// Observes the next entry.
-    pub fn observe(&mut self, entry: &Entry) -> Option<Finding> {
+    pub(super) fn observe(&mut self, entry: &Entry) -> Option<Finding> {
         let write = stored(entry).filter(|write| !self.was_found && write.row.table == PAYMENTS)?;
         let key = &write.row.key;
         let mut example = self.early.remove(key).unwrap_or_default();

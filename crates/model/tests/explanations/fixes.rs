@@ -6,7 +6,7 @@ use crate::explained::Explained;
 use crate::recorded;
 
 fn explanation(name: &str) -> Explained {
-    recorded::explained(recorded::entries("cures.jsonl", name), &recorded::catalog("cures.json"))
+    recorded::explained(recorded::entries("fixes.jsonl", name), &recorded::catalog("fixes.json"))
 }
 
 /// Checks the strategies of the suggested runs.
@@ -18,8 +18,8 @@ fn check(name: &str, expected: &[&str]) {
 #[test]
 fn wording() {
     insta::assert_snapshot!(recorded::all_explanations(
-        "cures.jsonl",
-        &recorded::catalog("cures.json"),
+        "fixes.jsonl",
+        &recorded::catalog("fixes.json"),
         Explained::full_text
     ));
 }
@@ -67,7 +67,7 @@ fn fix_keeps_the_faults_where_it_can() {
 fn fix_names_the_guarantees_it_gives_up() {
     let name = "redriven-after-a-later-event";
     check(name, &["outbox-alone"]);
-    let (text, catalog) = (&explanation(name).next[0].text, recorded::catalog("cures.json"));
+    let (text, catalog) = (&explanation(name).next[0].text, recorded::catalog("fixes.json"));
     for invariant in ["no-double-effect", "no-double-order", "order-kept-per-key"] {
         let card = catalog.invariants.iter().find(|card| card.name == invariant).expect("an invariant");
         assert!(text.contains(&card.title), "{invariant}: {text}");

@@ -13,7 +13,7 @@ const DROPS_SLOT: &str = "drop";
 
 /// Tracks the relays' latest poll of the outbox, and what happened since.
 #[derive(Debug, Default)]
-pub struct RelayLog {
+pub(super) struct RelayLog {
     last_poll: u64,
     /// The rows that the poll returned.
     found: Vec<Text>,
@@ -59,7 +59,7 @@ pub fn is_relay(entry: &Entry) -> bool {
 
 impl RelayLog {
     /// Observes the next entry.
-    pub fn see(&mut self, entry: &Entry) {
+    pub(super) fn see(&mut self, entry: &Entry) {
         let rows = match &entry.event {
             Event::Note { .. } | Event::EngineRefused { .. } => return self.see_slot(entry),
             Event::Claimed { rows, .. } => rows.as_slice(),

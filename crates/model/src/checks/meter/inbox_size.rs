@@ -15,7 +15,7 @@ pub(super) struct InboxSize {
 
 impl InboxSize {
     /// Observes the next entry, and returns the inbox's size after it.
-    pub fn see(&mut self, entry: &Entry) -> u64 {
+    pub(super) fn see(&mut self, entry: &Entry) -> u64 {
         let Some(actor) = &entry.actor else { return self.kept };
         let (more, committed) = match &entry.event {
             Event::Stored { row, effect: Effect::Inserted, committed, .. } if row.table == INBOX => {

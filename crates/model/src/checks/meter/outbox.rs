@@ -26,7 +26,7 @@ pub(super) struct Outbox {
 
 impl Outbox {
     /// A row counts from its commit to the first time that the broker has its event.
-    pub fn see(&mut self, entry: &Entry) {
+    pub(super) fn see(&mut self, entry: &Entry) {
         let actor = entry.actor.clone().unwrap_or_default();
         match &entry.event {
             Event::Stored { row, effect: Effect::Inserted, committed, .. } if row.table == OUTBOX => {
@@ -83,7 +83,7 @@ impl Outbox {
     }
 
     /// Writes its figures into the metrics.
-    pub fn write_to(&self, metrics: &mut Metrics) {
+    pub(super) fn write_to(&self, metrics: &mut Metrics) {
         let drained = self.drained_us.map(|us| us.saturating_sub(self.peak_us) as f64 / 1e6);
         let drain = drained.filter(|seconds| *seconds > 0.0).map(|seconds| self.peak as f64 / seconds);
         metrics.outbox_drain_per_second = (drain.unwrap_or_default() * 10.0).round() / 10.0;

@@ -20,7 +20,7 @@ pub(super) struct Partitions {
 
 impl Partitions {
     /// Observes the next entry. If it adds a message, returns the new depth of that partition.
-    pub fn see(&mut self, entry: &Entry) -> Option<u64> {
+    pub(super) fn see(&mut self, entry: &Entry) -> Option<u64> {
         match &entry.event {
             Event::Published { message, partition, offset } => {
                 Some(self.add(&message.id, (*partition, *offset)))

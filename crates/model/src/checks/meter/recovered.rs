@@ -13,12 +13,12 @@ pub(super) struct RecoveredOperations {
 
 impl RecoveredOperations {
     /// Records an operation whose process crashed before it responded.
-    pub fn leave(&mut self, operation: &Text) {
+    pub(super) fn leave(&mut self, operation: &Text) {
         self.pending.insert(operation.clone());
     }
 
     /// If the entry finishes such an operation, returns whether its order was confirmed.
-    pub fn see(&mut self, entry: &Entry) -> Option<bool> {
+    pub(super) fn see(&mut self, entry: &Entry) -> Option<bool> {
         let Event::Stored { row, now, .. } = &entry.event else { return None };
         if row.table != ORDERS {
             return None;

@@ -22,7 +22,7 @@ pub(super) struct RequestCounts {
 
 impl RequestCounts {
     /// Observes the next entry.
-    pub fn see(&mut self, entry: &Entry) {
+    pub(super) fn see(&mut self, entry: &Entry) {
         let Some(actor) = &entry.actor else { return };
         match &entry.event {
             Event::OperationBegan { .. } => drop(self.wrote.remove(actor)),

@@ -22,7 +22,7 @@ struct Attempt {
 
 impl Wasted {
     /// Observes the next entry, and returns how many statements it wasted.
-    pub fn see(&mut self, entry: &Entry) -> u64 {
+    pub(super) fn see(&mut self, entry: &Entry) -> u64 {
         let Some(actor) = &entry.actor else { return 0 };
         let attempt = self.0.entry(actor.clone()).or_default();
         let begins = matches!(entry.event, Event::TransactionBegan { .. });

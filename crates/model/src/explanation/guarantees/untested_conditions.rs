@@ -142,7 +142,7 @@ impl<'a> Circumstances<'a> {
     }
 
     /// Describes what the guarantee needs against unreadable messages, if the run had such a message and lacked it.
-    pub fn missing(&self, guarantee: &Guarantee) -> Option<String> {
+    pub(crate) fn missing(&self, guarantee: &Guarantee) -> Option<String> {
         let missing: Vec<&Setting> =
             self.missing_remedies(guarantee).filter(|_| self.struck(POISON)).collect();
         let lacks = |name: &str| missing.iter().any(|setting| setting.name == name);
@@ -156,7 +156,7 @@ impl<'a> Circumstances<'a> {
     }
 
     /// The run's hazardous settings with which the guarantee was never tested.
-    pub fn untested_settings(self, guarantee: &Guarantee) -> impl Iterator<Item = &'a Setting> {
+    pub(crate) fn untested_settings(self, guarantee: &Guarantee) -> impl Iterator<Item = &'a Setting> {
         let tested = |name: &str| guarantee.trial.as_ref().map_or(0, |trial| trial.setting(name));
         // A test that lets the seed draw the value covers every value.
         let was_drawn = move |setting: &Setting| {
@@ -198,7 +198,7 @@ impl<'a> Circumstances<'a> {
     }
 
     /// The settings that injected faults into the run.
-    pub fn fault_settings(self) -> impl Iterator<Item = &'a Setting> {
+    pub(crate) fn fault_settings(self) -> impl Iterator<Item = &'a Setting> {
         let settings = self.scenario.map_or(&[][..], |card| &card.settings).iter();
         settings.filter(move |setting| {
             let is_set = self.spec.setting(&setting.name) != setting.default;
@@ -230,14 +230,14 @@ impl<'a> Circumstances<'a> {
     }
 
     /// Whether a parameter has no effect under the strategy, or because the provider is never called.
-    pub fn is_unused(&self, setting: &str) -> bool {
+    pub(crate) fn is_unused(&self, setting: &str) -> bool {
         let has_no_calls = self.spec.workload.get(settings::EFFECT) == Some(&0);
         has_no_calls && CALL_SETTINGS.contains(&setting)
             || self.card.is_some_and(|card| card.unused.iter().any(|unused| unused == setting))
     }
 
     /// The kinds of the run's faults with which the guarantee was never tested.
-    pub fn untested_fault_kinds(&self, guarantee: &Guarantee) -> impl Iterator<Item = &'static str> {
+    pub(crate) fn untested_fault_kinds(&self, guarantee: &Guarantee) -> impl Iterator<Item = &'static str> {
         let trial = guarantee.trial.as_ref();
         let was_tested = move |kind: &str| {
             let is_listed = trial.is_some_and(|trial| trial.faults.iter().any(|each| each.name() == kind));
@@ -251,7 +251,7 @@ impl<'a> Circumstances<'a> {
 
     /// A readable message that was dead-lettered when its attempts ran out, if the guarantee was never tested with
     /// one.
-    pub fn untested_dead_letter(self, guarantee: &Guarantee) -> Option<(&'a Text, u64)> {
+    pub(crate) fn untested_dead_letter(self, guarantee: &Guarantee) -> Option<(&'a Text, u64)> {
         let left_some = |trial: &Spec| {
             trial.setting(settings::DELIVERIES_MAX) > 0 && trial.setting(settings::REDRIVE) == 0
         };
@@ -260,13 +260,13 @@ impl<'a> Circumstances<'a> {
     }
 
     /// Whether the run may have unreadable messages.
-    pub fn has_poison(&self) -> bool {
+    pub(crate) fn has_poison(&self) -> bool {
         self.spec.setting(settings::POISONED) > 0
             || self.spec.faults.iter().any(|fault| fault.name() == POISON)
     }
 
     /// The settings against unreadable messages that the guarantee was tested with and the run lacked.
-    pub fn missing_remedies(self, guarantee: &Guarantee) -> impl Iterator<Item = &'a Setting> {
+    pub(crate) fn missing_remedies(self, guarantee: &Guarantee) -> impl Iterator<Item = &'a Setting> {
         let has_poison = self.has_poison();
         let tested = |name: &str| guarantee.trial.as_ref().map_or(0, |trial| trial.setting(name));
         let settings = self.scenario.map_or(&[][..], |card| &card.settings).iter();

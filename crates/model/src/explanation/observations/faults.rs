@@ -45,7 +45,7 @@ pub(in crate::explanation) struct FaultLog {
 
 impl FaultLog {
     /// Observes the next entry, and returns whether it is a late response.
-    pub fn observe(&mut self, entry: &Entry) -> bool {
+    pub(crate) fn observe(&mut self, entry: &Entry) -> bool {
         match &entry.event {
             Event::Header(header) => self.stretch = header.spec.stretch(),
             Event::DeadLettered(letter) if !self.done.contains(&letter.message) => {
@@ -71,39 +71,39 @@ impl FaultLog {
     }
 
     /// Whether this fault struck an actor of the same kind before a step of the same label.
-    pub fn struck_at(&self, fault: &InjectedFault) -> bool {
+    pub(crate) fn struck_at(&self, fault: &InjectedFault) -> bool {
         let place = (fault.name(), role(&fault.at.actor).to_owned(), fault.at.step.clone());
         self.places.contains(&place)
     }
 
     /// The crashes and pauses that struck, in order, as a spec would list them.
-    pub fn struck(&self) -> &[InjectedFault] {
+    pub(crate) fn struck(&self) -> &[InjectedFault] {
         &self.struck
     }
 
     /// The crashes that strike a service with an outbox where this run's services crashed before they published.
-    pub fn stand_ins(&self) -> &[InjectedFault] {
+    pub(crate) fn stand_ins(&self) -> &[InjectedFault] {
         &self.stand_ins
     }
 
     /// The first dead letter that was never redriven, with its entry.
-    pub fn first_dead_letter(&self) -> Option<(&Text, u64)> {
+    pub(crate) fn first_dead_letter(&self) -> Option<(&Text, u64)> {
         self.dead_letters_left().min_by_key(|(_, seq)| *seq)
     }
 
     /// All such dead letters, except those that a consumer still processed.
-    pub fn dead_letters_left(&self) -> impl Iterator<Item = (&Text, u64)> {
+    pub(crate) fn dead_letters_left(&self) -> impl Iterator<Item = (&Text, u64)> {
         let left = self.dead_letters.iter().filter(|(message, _)| !self.done.contains(*message));
         left.map(|(message, seq)| (message, *seq))
     }
 
     /// Whether a message's effect was committed.
-    pub fn is_done(&self, message: &str) -> bool {
+    pub(crate) fn is_done(&self, message: &str) -> bool {
         self.done.contains(message)
     }
 
     /// Whether a message was neither processed nor dead-lettered.
-    pub fn is_unaccounted(&self, message: &str) -> bool {
+    pub(crate) fn is_unaccounted(&self, message: &str) -> bool {
         !self.done.contains(message) && !self.dead_letters.contains_key(message)
     }
 

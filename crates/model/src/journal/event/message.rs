@@ -66,7 +66,7 @@ impl FromIterator<(Text, Value)> for Fields {
 }
 /// The type that stands for `Fields` in the journal's schema.
 #[cfg(feature = "schema")]
-pub type FieldsSchema = std::collections::BTreeMap<String, Value>;
+pub(super) type FieldsSchema = std::collections::BTreeMap<String, Value>;
 
 /// A message as its publisher sends it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

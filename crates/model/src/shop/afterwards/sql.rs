@@ -47,10 +47,10 @@ select * from levels where ",
     };
 }
 
-pub const LOST_UPDATES: Query = levels_where!("amount <> expected");
-pub const OVERSOLD: Query = levels_where!("expected < 0");
+pub(super) const LOST_UPDATES: Query = levels_where!("amount <> expected");
+pub(super) const OVERSOLD: Query = levels_where!("expected < 0");
 
-pub const DUPLICATE_ORDERS: Query = Query {
+pub(super) const DUPLICATE_ORDERS: Query = Query {
     sql: "\
 select request_key, count(*) as orders,
   max(id) as last_id
@@ -60,7 +60,7 @@ group by request_key having count(*) > 1",
     columns: &["request_key", "orders", "last_id"],
 };
 
-pub const LOST_EVENTS: Query = Query {
+pub(super) const LOST_EVENTS: Query = Query {
     sql: "\
 select id as order_id, status from orders o
 where status in ('shipped', 'cancelled')
@@ -71,7 +71,7 @@ and not exists (select 1 from compensations
     columns: &["order_id", "status"],
 };
 
-pub const DOUBLE_SHIPMENTS: Query = Query {
+pub(super) const DOUBLE_SHIPMENTS: Query = Query {
     sql: "\
 select order_id, count(*) as parcels
 from shipments
@@ -79,7 +79,7 @@ group by order_id having count(*) > 1",
     columns: &["order_id", "parcels"],
 };
 
-pub const STALE_VIEWS: Query = Query {
+pub(super) const STALE_VIEWS: Query = Query {
     sql: "\
 select o.id as order_id, o.status,
   v.status as shown
@@ -89,7 +89,7 @@ where coalesce(v.version, 0) < o.version",
     columns: &["order_id", "status", "shown"],
 };
 
-pub const STRANDED_UNITS: Query = Query {
+pub(super) const STRANDED_UNITS: Query = Query {
     sql: "\
 select id as order_id, product from orders o
 where status = 'cancelled'
@@ -98,7 +98,7 @@ and not exists (select 1 from compensations
     columns: &["order_id", "product"],
 };
 
-pub const DOUBLE_COMPENSATIONS: Query = Query {
+pub(super) const DOUBLE_COMPENSATIONS: Query = Query {
     sql: "\
 select order_id, count(*) as returned
 from compensations
@@ -107,7 +107,7 @@ group by order_id having count(*) > 1",
 };
 
 /// The lock needs its own statement. On PostgreSQL, an update that waits for a row keeps its old snapshot of other tables.
-pub const RECOUNT: RepairSql = RepairSql {
+pub(super) const RECOUNT: RepairSql = RepairSql {
     statements: &[
         "\
 -- Stop writers that neither lock the row nor
@@ -129,7 +129,7 @@ where product = :'product' returning amount",
     },
 };
 
-pub const REBUILD: RepairSql = RepairSql {
+pub(super) const REBUILD: RepairSql = RepairSql {
     statements: &["\
 -- Stop the consumers, or take only orders with
 -- no event on its way. An event that enters
@@ -152,7 +152,7 @@ returning order_id"],
 };
 
 /// `claimed_by` marks the rows that a repair has queued, so that a second run does not queue them again.
-pub const PUBLISH_AGAIN: RepairSql = RepairSql {
+pub(super) const PUBLISH_AGAIN: RepairSql = RepairSql {
     statements: &["\
 -- Fix the publisher first. Consumers need an
 -- inbox and a version check, because an event
@@ -212,7 +212,7 @@ macro_rules! if_stranded {
     };
 }
 
-pub const RETURN_UNIT: RepairSql = RepairSql {
+pub(super) const RETURN_UNIT: RepairSql = RepairSql {
     statements: &[
         "\
 -- Stop writers that neither lock the row nor

@@ -177,7 +177,7 @@ pub(super) mod tests {
     use super::super::{Key, Question};
     use super::*;
 
-    pub fn row(value: &str, products: u64, result: f64, noise: f64) -> Measurement {
+    pub(crate) fn row(value: &str, products: u64, result: f64, noise: f64) -> Measurement {
         Measurement {
             value: Key::parse(value),
             result: Some(result),

@@ -12,7 +12,7 @@ const INTO_CONSUMERS: &[Action] =
 const INTO_VIEW: &[Action] =
     &[Action::Reorder {}, Action::Replay { into: ReplayTarget::View, order_id: None }];
 
-pub static READ_YOUR_WRITE: SceneSpec = SceneSpec {
+pub(super) static READ_YOUR_WRITE: SceneSpec = SceneSpec {
     name: "read-your-write",
     title: "Where is my order?",
     about: "A buyer orders, and opens \u{201c}My orders\u{201d} at once. That list is a view, which events update.",
@@ -41,7 +41,7 @@ pub static READ_YOUR_WRITE: SceneSpec = SceneSpec {
     ],
 };
 
-pub static REPLAY: SceneSpec = SceneSpec {
+pub(super) static REPLAY: SceneSpec = SceneSpec {
     name: "replay",
     title: "Replaying events",
     about: "A late event has left a view stale. The outbox still has the events, so you deliver them again.",

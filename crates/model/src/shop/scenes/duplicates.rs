@@ -4,10 +4,10 @@ use super::Ending::{Broken, Intact};
 use super::{ON, SceneSpec, SideSpec, side};
 use crate::shop::{Action, Dedup, Protections, Requests};
 
-pub const NO_INBOX: Protections = Protections { dedup: Dedup::None, ..ON };
+pub(super) const NO_INBOX: Protections = Protections { dedup: Dedup::None, ..ON };
 const NO_KEY: Protections = Protections { requests: Requests::None, ..ON };
 
-pub static RETRIED_REQUEST: SceneSpec = SceneSpec {
+pub(super) static RETRIED_REQUEST: SceneSpec = SceneSpec {
     name: "retried-request",
     title: "A retried request",
     about: "A customer who gets no response cannot know whether the order was placed, and retries.",
@@ -29,7 +29,7 @@ pub static RETRIED_REQUEST: SceneSpec = SceneSpec {
     ],
 };
 
-pub static SECOND_DELIVERY: SceneSpec = SceneSpec {
+pub(super) static SECOND_DELIVERY: SceneSpec = SceneSpec {
     name: "second-delivery",
     title: "A second delivery",
     about: "A broker delivers an event again if it is not sure that it was handled.",

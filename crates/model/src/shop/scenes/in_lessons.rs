@@ -26,7 +26,7 @@ const fn scene(lesson: &'static str, button: &'static str, sides: &'static [Side
     }
 }
 
-pub static ALL: [SceneSpec; 4] = [
+pub(super) static ALL: [SceneSpec; 4] = [
     scene(
         "ack-timeout",
         "Stall a consumer",

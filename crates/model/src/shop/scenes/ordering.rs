@@ -9,7 +9,7 @@ const SHARED_QUEUE: Protections = Protections { routing: Routing::SharedQueue, .
 const UNORDERED: Protections = Protections { ordering: Ordering::LastWriteWins, ..SHARED_QUEUE };
 const BUFFERED: Protections = Protections { ordering: Ordering::Buffer, ..SHARED_QUEUE };
 
-pub static LATE_EVENT: SceneSpec = SceneSpec {
+pub(super) static LATE_EVENT: SceneSpec = SceneSpec {
     name: "late-event",
     title: "A late event",
     about: "An order is placed, paid and shipped. The event \u{201c}paid\u{201d} arrives last.",
@@ -31,7 +31,7 @@ pub static LATE_EVENT: SceneSpec = SceneSpec {
     ],
 };
 
-pub static GAP: SceneSpec = SceneSpec {
+pub(super) static GAP: SceneSpec = SceneSpec {
     name: "gap",
     title: "A gap in the versions",
     about: "Version 3 arrives before version 2. The consumer can skip the gap, or wait.",
@@ -54,7 +54,7 @@ pub static GAP: SceneSpec = SceneSpec {
     ],
 };
 
-pub static PARTITIONING: SceneSpec = SceneSpec {
+pub(super) static PARTITIONING: SceneSpec = SceneSpec {
     name: "partitioning",
     title: "One key, one partition",
     about: "Several consumers work side by side, and one of them is slow.",
@@ -76,7 +76,7 @@ pub static PARTITIONING: SceneSpec = SceneSpec {
     ],
 };
 
-pub static NEW_PARTITION: SceneSpec = SceneSpec {
+pub(super) static NEW_PARTITION: SceneSpec = SceneSpec {
     name: "new-partition",
     title: "A new partition",
     about: "A hash of the key picks the partition. With one more partition, keys move.",
@@ -98,7 +98,7 @@ pub static NEW_PARTITION: SceneSpec = SceneSpec {
     ],
 };
 
-pub static DEAD_LETTER: SceneSpec = SceneSpec {
+pub(super) static DEAD_LETTER: SceneSpec = SceneSpec {
     name: "dead-letter",
     title: "A dead letter",
     about: "One event fails in every delivery. It must not block the others for ever.",

@@ -8,7 +8,7 @@ use crate::shop::{Action, Link, Process, Protections, Publishing};
 const NO_OUTBOX: Protections = Protections { publishing: Publishing::AfterCommit, ..ON };
 const OUTAGE: &[Action] = &[Action::Cut { target: Link::Broker }, Action::Restore { target: Link::Broker }];
 
-pub static DUAL_WRITE: SceneSpec = SceneSpec {
+pub(super) static DUAL_WRITE: SceneSpec = SceneSpec {
     name: "dual-write",
     title: "A crash after the commit",
     about: "A service commits an order, and crashes before it publishes the event.",
@@ -30,7 +30,7 @@ pub static DUAL_WRITE: SceneSpec = SceneSpec {
     ],
 };
 
-pub static BROKER_OUTAGE: SceneSpec = SceneSpec {
+pub(super) static BROKER_OUTAGE: SceneSpec = SceneSpec {
     name: "broker-outage",
     title: "A broker outage",
     about: "The broker cannot be reached for a while, and customers go on ordering.",
@@ -54,7 +54,7 @@ pub static BROKER_OUTAGE: SceneSpec = SceneSpec {
     ],
 };
 
-pub static RELAY_CRASH: SceneSpec = SceneSpec {
+pub(super) static RELAY_CRASH: SceneSpec = SceneSpec {
     name: "relay-crash",
     title: "The relay crashes",
     about: "The relay publishes a row of the outbox, and crashes before it marks the row as sent.",

@@ -8,7 +8,7 @@ const TWO_ORDERS: &[Action] = &[Action::Burst { clients: Some(2) }];
 const FOUR_ORDERS: &[Action] = &[Action::Burst { clients: Some(4) }];
 const NO_COMPENSATION: Protections = Protections { compensation: Compensation::None, ..ON };
 
-pub static LOST_UPDATE: SceneSpec = SceneSpec {
+pub(super) static LOST_UPDATE: SceneSpec = SceneSpec {
     name: "lost-update",
     title: "Lost update",
     about: "Two customers buy the same product at the same moment.",
@@ -30,7 +30,7 @@ pub static LOST_UPDATE: SceneSpec = SceneSpec {
     ],
 };
 
-pub static ROW_LOCK: SceneSpec = SceneSpec {
+pub(super) static ROW_LOCK: SceneSpec = SceneSpec {
     name: "row-lock",
     title: "Waiting for a lock",
     about: "Two buyers want the same row. A lock makes the second one wait.",
@@ -52,7 +52,7 @@ pub static ROW_LOCK: SceneSpec = SceneSpec {
     ],
 };
 
-pub static MUTEX: SceneSpec = SceneSpec {
+pub(super) static MUTEX: SceneSpec = SceneSpec {
     name: "mutex",
     title: "A mutex on two servers",
     about: "A mutex makes buyers take turns, but only inside one process.",
@@ -81,7 +81,7 @@ pub static MUTEX: SceneSpec = SceneSpec {
     ],
 };
 
-pub static FENCING: SceneSpec = SceneSpec {
+pub(super) static FENCING: SceneSpec = SceneSpec {
     name: "fencing",
     title: "A lock that expires",
     about: "A distributed lock expires in case its holder has crashed. This holder only pauses.",
@@ -103,7 +103,7 @@ pub static FENCING: SceneSpec = SceneSpec {
     ],
 };
 
-pub static HOT_KEY: SceneSpec = SceneSpec {
+pub(super) static HOT_KEY: SceneSpec = SceneSpec {
     name: "hot-key",
     title: "A hot key",
     about: "Each product has one writer, so no lock is needed. Then one product gets most orders.",
@@ -126,7 +126,7 @@ pub static HOT_KEY: SceneSpec = SceneSpec {
     ],
 };
 
-pub static COMPENSATION: SceneSpec = SceneSpec {
+pub(super) static COMPENSATION: SceneSpec = SceneSpec {
     name: "compensation",
     title: "Compensation",
     about: "An order has committed its unit of stock. Then its payment is declined.",

@@ -13,7 +13,7 @@ pub(super) struct LatestReads(HashMap<(usize, RowRef), (u64, Text)>);
 
 impl LatestReads {
     /// Records the entry if it is a read.
-    pub fn note(&mut self, lane: usize, entry: &Entry) {
+    pub(super) fn note(&mut self, lane: usize, entry: &Entry) {
         let mut keep = |row: &RowRef, counter: &Counter| {
             self.0.insert((lane, row.clone()), (entry.seq, counter.last_op.clone()));
         };
@@ -25,7 +25,7 @@ impl LatestReads {
     }
 
     /// Returns the operation that had last written the row when this lane read it in entry `read`.
-    pub fn stamp(&self, lane: usize, row: &RowRef, read: u64) -> Option<&str> {
+    pub(super) fn stamp(&self, lane: usize, row: &RowRef, read: u64) -> Option<&str> {
         let (seq, stamp) = self.0.get(&(lane, row.clone()))?;
         (*seq == read).then_some(stamp)
     }
