@@ -6,3 +6,4 @@ pub(crate) mod compare;
 pub(crate) mod deadlock;
 pub(crate) mod explain;
 pub(crate) mod flow;
+pub(crate) mod row_limit;

@@ -1,8 +1,8 @@
 //! Ends a request or a job that loops, and judges a run that was stopped in a loop.
 //!
 //! A loop may give up after the test has stopped it, and the code that follows may change any row. Only calls and
-//! publishes cannot be taken back. So such a run is `broken` only by an invariant that reads nothing else, and that
-//! the loop's repeats have made false.
+//! publishes cannot be taken back. So such a run is `broken` only by an invariant that reads nothing else, and that no
+//! later call or publish can make true again.
 
 use std::collections::{BTreeSet, HashSet};
 use std::ops::Range;
@@ -13,11 +13,12 @@ use text::counted;
 use tokio::time::Instant;
 
 use super::{Action, Choice, Clock, Leases, RunState, acks, ending};
+use crate::analysis::row_limit::is_row_limit;
 use crate::limits::{CALLS_MAX, waits};
 use crate::report::STUCK_INVARIANT;
 use crate::report::doubt::{Doubt, Reason, Stall};
 use crate::step::ids::{ActorId, StepId};
-use crate::step::{Step, StepBody, hash};
+use crate::step::{Step, hash};
 
 /// A loop has at least this many steps that its request or job has made before.
 const REPEATS_MIN: usize = 10;
@@ -25,8 +26,8 @@ const REPEATS_MIN: usize = 10;
 const ROUNDS_MIN: usize = 3;
 /// The most steps of one round.
 const ROUND_STEPS_MAX: usize = 200;
-/// The most rounds, from the first, after which the invariants are evaluated again.
-const ROUNDS_JUDGED_MAX: usize = 64;
+/// The most calls and publishes, from the first, after each of which the invariants are evaluated again.
+const ROWS_JUDGED_MAX: usize = 128;
 
 /// The steps that one request or job has made since another actor last moved.
 pub(super) struct LoopWatch {
@@ -88,47 +89,31 @@ impl Loop {
             .max_by_key(|(_, length)| *length)?;
         Some(Self { first_round: end - length..end - length + period, rounds: (length + 1) / period })
     }
-
-    /// The false invariants that read only calls and publishes, and that were true after an earlier round.
-    async fn broken_for_good(&self, state: &mut RunState<'_>) -> Result<BTreeSet<String>, Failure> {
-        let RunState { testbed, record, .. } = state;
-        let (file, mut lasting) = (testbed.file.clone(), BTreeSet::new());
-        let mut open = BTreeSet::new();
-        for invariant in record.broken_of(&file).filter(|invariant| !invariant.mentions("responses")) {
-            let tables =
-                testbed.analysis.tables_read(invariant.database, &invariant.sql.text.as_str().into());
-            open.extend(tables.filter(BTreeSet::is_empty).map(|_| invariant.name.clone()));
-        }
-        let sent = record.steps()[self.first_round.clone()].iter().filter(|step| step.body.is_outgoing());
-        let messages: usize = sent.clone().filter_map(Step::broker).map(|own| own.messages.len()).sum();
-        let calls = sent.clone().filter(|step| step.broker().is_none()).count();
-        let (all_calls, published) = (testbed.calls.borrow().clone(), ending::published(testbed, record));
-        // A retry loop begins after the try that lost a race, so its first round may be a repeat too.
-        let earlier = &record.steps()[..self.first_round.start];
-        let is_repeat = sent.clone().all(|step| earlier.iter().any(|first| sends_again(first, step)));
-        let repeats = self.rounds - usize::from(!is_repeat);
-        for later in (1..=repeats).rev().take(ROUNDS_JUDGED_MAX) {
-            let kept = all_calls.len().checked_sub(later * calls);
-            let kept = kept.zip(published.len().checked_sub(later * messages));
-            let Some((calls, messages)) = kept.filter(|_| !open.is_empty()) else { break };
-            testbed.database.set_lists(&[], &all_calls[..calls], &published[..messages]).await?;
-            let results = testbed.invariants().await?.0.into_iter();
-            lasting.extend(results.filter(|one| one.holds() && open.remove(&one.name)).map(|one| one.name));
-        }
-        Ok(lasting)
-    }
 }
 
-/// Whether one actor makes the same call, or publishes the same body, in both steps.
-fn sends_again(first: &Step, second: &Step) -> bool {
-    first.actor == second.actor
-        && match (&first.body, &second.body) {
-            (StepBody::Call(one), StepBody::Call(other)) => one == other,
-            (StepBody::Broker(one), StepBody::Broker(other)) => {
-                (one.act, &one.subject, &one.body) == (other.act, &other.subject, &other.body)
-            }
-            _ => false,
+/// The false invariants that only limit a count of calls or publishes, and that were true before the later of those.
+async fn broken_for_good(state: &mut RunState<'_>) -> Result<BTreeSet<String>, Failure> {
+    let RunState { testbed, record, .. } = state;
+    let (file, mut lasting) = (testbed.file.clone(), BTreeSet::new());
+    let mut open = BTreeSet::new();
+    for invariant in record.broken_of(&file).filter(|invariant| !invariant.mentions("responses")) {
+        let sql = invariant.sql.text.as_str();
+        let tables = testbed.analysis.tables_read(invariant.database, &sql.into());
+        if tables.is_some_and(|tables| tables.is_empty()) && is_row_limit(sql) {
+            open.insert(invariant.name.clone());
         }
+    }
+    let (calls, published) = (testbed.calls.borrow().clone(), ending::published(testbed, record));
+    for rows in 0..calls.len().max(published.len()).min(ROWS_JUDGED_MAX) {
+        if open.is_empty() {
+            break;
+        }
+        let (calls, published) = (&calls[..rows.min(calls.len())], &published[..rows.min(published.len())]);
+        testbed.database.set_lists(&[], calls, published).await?;
+        let results = testbed.invariants().await?.0.into_iter();
+        lasting.extend(results.filter(|one| one.holds() && open.remove(&one.name)).map(|one| one.name));
+    }
+    Ok(lasting)
 }
 
 /// Judges a run in which `actor` did not end, and keeps one round of its loop. `doubt` says why it was stopped.
@@ -145,10 +130,7 @@ pub(super) async fn judge(
         if state.record.is_aborted() {
             ending::judge(state, leases, clock).await?;
         }
-        match found.as_ref().filter(|_| !may_be_slow) {
-            Some(found) => found.broken_for_good(state).await,
-            None => Ok(BTreeSet::new()),
-        }
+        if found.is_some() && !may_be_slow { broken_for_good(state).await } else { Ok(BTreeSet::new()) }
     };
     let lasting = match judging.await {
         // An invariant may fail on work that is half done.

@@ -33,7 +33,7 @@ fn a_retry_that_never_reads_again_is_shown_with_the_false_invariant() {
 }
 
 #[test]
-fn a_loop_is_broken_only_by_calls_that_its_repeats_have_added() {
+fn a_loop_is_broken_only_by_a_limit_on_its_calls() {
     let relay = |invariant: String| {
         let system = System::default().poller("worker", async |process: Process| {
             if process.sql("select id from job where state = 'new'").await.is_some() {
@@ -42,13 +42,14 @@ fn a_loop_is_broken_only_by_calls_that_its_repeats_have_added() {
         });
         Case::new(JOB, &invariant, system).workers(2)
     };
-    for bound in ["<= 10", "= 1"] {
+    for bound in ["<= 10", "= 1", "= 0"] {
         let outcome = relay(format!("select count(*) {bound} from interleave.calls")).assert(Broken);
         assert_one_round(&outcome, "/events", "the rule");
     }
     // A worker that gives up later may still make these true.
     for invariant in [
         "select count(*) = 1 from interleave.calls where path = '/gave-up'",
+        "select count(*) <= 3 or count(*) filter (where path = '/gave-up') = 1 from interleave.calls",
         "select state = 'done' from job",
         "select count(*) <= 10 or (select state = 'dead' from job) from interleave.calls",
     ] {
