@@ -217,6 +217,14 @@ fn init_guesses_the_commands_and_never_overwrites() {
 }
 
 #[test]
+fn init_names_the_containers_that_it_leaves_out() {
+    let compose =
+        "services:\n  db: { image: postgres }\n  api: { image: a/shop }\n  relay: { image: a/shop }";
+    let written = Folder::with(&[("pyproject.toml", ""), ("compose.yml", compose)]).run("test --init");
+    assert!(written.stdout.contains("no file shows their code: api, relay."), "{}", written.stdout);
+}
+
+#[test]
 fn init_reads_a_compose_file_and_every_test_names_what_is_not_supported() {
     let folder = Folder::with(&[("package.json", "{}"), ("compose.yml", "services:\n  api:\n  build: .")]);
     let refused = folder.run("test --init");

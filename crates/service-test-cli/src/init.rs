@@ -37,6 +37,7 @@ use serde_json::Value;
 use text::{one_line, sanitize};
 
 use self::compose::{Compose, Problem};
+use self::container::Kind;
 use self::package::Package;
 use self::system::System;
 use self::telemetry::NO_COLLECTOR;
@@ -102,8 +103,19 @@ pub fn draft(path: &Path, folder: &Path, name: &str, compose: ComposeFiles) -> R
     }
     let project = project.as_ref();
     let mut notes = unsupported(path);
+    notes.extend(compose.and_then(|compose| images_left_out(&compose)));
     notes.extend(project.and_then(|project| Package::of(&project.folder).install_note(folder)));
     Ok(Draft { text: text(name, folder, project), summary: template_summary(project), notes })
+}
+
+/// A sentence that names the containers which may be programs of the project, although no file shows their code.
+fn images_left_out(compose: &Compose) -> Option<String> {
+    let containers = compose.containers().ok()?;
+    let images = containers.iter().filter(|own| own.kind() == Kind::Other && own.build.is_none());
+    let names = Vec::from_iter(images.map(|own| own.name.as_str())).join(", ");
+    (!names.is_empty()).then(|| {
+        format!("Left out of the compose file, because no file shows their code: {names}. Add those that are yours.")
+    })
 }
 
 /// A sentence for each thing that the project of a test file uses and a test does not support.

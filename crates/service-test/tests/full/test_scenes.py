@@ -136,7 +136,7 @@ class Scenes(FixCase):
         handler = [SET_STATE]
         # These two keys have different partitions, so one of them meets the default of the record without a key.
         for keys in (("order-1", ""), ("", "order-1"), ("", "order-4")):
-            self.assert_broken(file(*keys))
+            self.assertIn("without a key", str(self.assert_broken(file(*keys))))
         handler = [SET_STATE + IF_NEWER]
         self.assert_holds(file("order-1", ""))
 

@@ -326,13 +326,21 @@ impl<'h, 'a> Lines<'h, 'a> {
         };
         let StepBody::Statement(statement) = body else {
             let has_client = self.history.kind(step) != ActorKind::Worker;
+            let in_run = || {
+                transcript::text_of_step(
+                    self.history.evidence.actors,
+                    self.history.steps,
+                    &self.history.steps[step],
+                )
+            };
             let text = match body {
                 StepBody::Request(_) if self.history.steps[step].attempt > 1 => {
                     format!("retry: {}", transcript::text(body))
                 }
                 StepBody::Fault(Fault::Crash { .. }) if self.history.crashed_service(step).is_some() => {
-                    transcript::text_of_step(self.history.evidence.actors, &self.history.steps[step])
+                    in_run()
                 }
+                StepBody::Broker(_) => in_run(),
                 StepBody::Fault(Fault::Crash { .. }) if !has_client => {
                     "crash: the process is killed and restarted".into()
                 }

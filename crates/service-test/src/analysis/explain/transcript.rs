@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use fake_brokers::Act;
+use fake_brokers::{Act, BrokerStep};
 use text::{clip_to, one_line};
 use typed_index_collections::TiSlice;
 
@@ -34,7 +34,7 @@ pub(crate) fn transcript(
         }
         let mut shown = sql_check::Step {
             session: name(&step.actor),
-            sql: text_of_step(actors, step),
+            sql: text_of_step(actors, steps, step),
             line: step.line.0,
             attempt: *attempt,
             finished: true,
@@ -91,11 +91,22 @@ pub(crate) fn crashed_service<'a>(actors: &'a TiSlice<ActorId, Actor>, step: &St
     (is_crash && is_named && own != step.actor).then_some(&actors[own].name)
 }
 
-pub(crate) fn text_of_step(actors: &TiSlice<ActorId, Actor>, step: &Step) -> String {
-    match crashed_service(actors, step) {
-        Some(name) => format!("crash: {name} is killed and restarted"),
-        None => text(&step.body),
+pub(crate) fn text_of_step(actors: &TiSlice<ActorId, Actor>, steps: &Steps, step: &Step) -> String {
+    match (crashed_service(actors, step), step.broker()) {
+        (Some(name), _) => format!("crash: {name} is killed and restarted"),
+        (_, Some(own)) if lacks_its_key(steps, own) => {
+            text(&BrokerStep { title: format!("{}, without a key", own.title), ..own.clone() }.into())
+        }
+        _ => text(&step.body),
     }
+}
+
+/// Whether a received Kafka record has no key, while another of its topic has one.
+fn lacks_its_key(steps: &Steps, received: &BrokerStep) -> bool {
+    let mut others = steps.iter().filter_map(Step::broker);
+    received.topic.is_some()
+        && received.key.is_none()
+        && others.any(|other| other.topic == received.topic && other.key.is_some())
 }
 
 pub(super) fn text(body: &StepBody) -> String {
