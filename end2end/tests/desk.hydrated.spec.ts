@@ -68,7 +68,7 @@ async function expectPhoneAt(phone: Page, { ask, link, title }: Stop): Promise<v
 }
 
 /** Checks the result with which a stop's steps end. */
-async function expectFinished({ phone, projector }: Class, { ask, link }: Stop): Promise<void> {
+async function expectFinished({ desk, phone, projector }: Class, { ask, link }: Stop): Promise<void> {
   if (ask) {
     await expect(projector.locator('.came-out')).toBeVisible();
     await expect(phone.locator('.own-vote[data-right]')).toBeInViewport({ ratio: 1 });
@@ -79,6 +79,7 @@ async function expectFinished({ phone, projector }: Class, { ask, link }: Stop):
     await expect(projector.locator('.shop-head[data-tone=good]')).toContainText('Next stop');
   } else if (link.includes('compare=')) {
     await expect(projector.getByTestId('comparison-measure')).toHaveText('Measure again');
+    await expect(desk.locator('.remote-controls button')).toHaveCount(0);
   } else if (link.includes('dedup=')) {
     await expect(projector.getByTestId('protection-dedup')).toBeChecked();
   }
@@ -182,6 +183,22 @@ test('without a class, a restart keeps the stop and says that the shop is new', 
     await expect(position).toContainText('Stop 2 ');
     await page.getByTestId('slide-restart').click();
     await expect(position).toContainText('Stop 1 ');
+  } finally {
+    await server.stop();
+  }
+});
+
+test('a stop replaces a shop that has stopped without an outage', async ({ page }) => {
+  const server = await Server.start(['--no-temporary-postgres', '--playlist', 'short']);
+  try {
+    const created = page.waitForResponse((response) => response.url().endsWith('/api/v1/systems') && response.ok());
+    await page.goto(`${server.url}/talk/5`);
+    const { id } = (await (await created).json()) as { id: string };
+    await expect(page.getByTestId('dashboard')).toHaveAttribute('data-phase', 'live');
+    await page.waitForResponse('**/healthz');
+    await page.request.delete(`${server.url}/api/v1/systems/${id}`);
+    await expect(page.getByTestId('room-connection')).toContainText('has started anew');
+    await expect(page.getByTestId('dashboard')).toHaveAttribute('data-phase', 'live');
   } finally {
     await server.stop();
   }

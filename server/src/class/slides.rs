@@ -220,5 +220,6 @@ fn class_results(state: &AppState) -> AnyView {
     let bars: Vec<AnyView> = tasks(state).into_iter().map(bar).collect();
     let chart = (!bars.is_empty())
         .then(|| view! { <h2>"Guests who solved each task"</h2><dl class="votes">{bars}</dl> }.into_any());
-    view! { {chart}<p>"Your own score is on your screen."</p> }.into_any()
+    let own = (!scores.is_empty()).then(|| view! { <p>"Your own score is on your screen."</p> });
+    view! { {chart}{own} }.into_any()
 }

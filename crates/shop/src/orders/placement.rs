@@ -127,6 +127,9 @@ impl<'a> Placement<'a> {
                 Attempt::Placed => return Ok(OrderPlaced { id: self.id, product, replayed: false }),
                 Attempt::Failed(error) => return Err(error),
                 Attempt::Conflict if self.back_off().await => continue,
+                Attempt::SoldOut if self.request.product.is_ticket => {
+                    ShopError::SoldOut("The tickets are sold out.".into())
+                }
                 Attempt::SoldOut => ShopError::SoldOut(format!("{product} is sold out.")),
                 Attempt::Conflict | Attempt::KeyTaken => ShopError::OutOfRetries(format!(
                     "The order for {product} failed in each of {} attempts; try again.",

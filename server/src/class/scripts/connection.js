@@ -9,7 +9,8 @@
   const READING_MS = 6000;
   const DISK_FULL = 507;
   const LOST = "The connection to the server is lost. Reconnecting…";
-  const NEW_SHOP = "The server has restarted, so the shop has started anew.";
+  const RESTARTED = "The server has restarted, so the shop has started anew.";
+  const NEW_SHOP = "The shop had stopped, so it has started anew.";
   const NOT_SENT = "Your press was not sent.";
   const NOT_CONFIRMED = "The server has not confirmed your press.";
 
@@ -17,6 +18,7 @@
   banner.dataset.testid = "room-connection";
   let isLost = false;
   let wasLost = false;
+  let hadShop = false;
   let probing = null;
   let notice = "";
   let noticeEndsAt = 0;
@@ -36,11 +38,15 @@
   };
 
   // A restarted server has no shops. Loading the page again starts the stop's shop, or joins the teacher's.
+  // A quick restart falls between two probes, so a stop also replaces any shop that it has had.
   const replaceLostShop = () => {
-    const isWithClass = document.documentElement.dataset.talkStop || new URLSearchParams(location.search).has("buy");
-    if (!isWithClass || !document.querySelector("[data-testid=dashboard][data-phase=gone]")) return;
-    wasLost = false;
-    history.replaceState({ hasRestarted: true }, "");
+    const phase = document.querySelector("[data-testid=dashboard]")?.dataset.phase;
+    const isStop = Boolean(document.documentElement.dataset.talkStop);
+    const isBuying = new URLSearchParams(location.search).has("buy");
+    hadShop ||= phase === "live" || phase === "reconnecting";
+    if (phase !== "gone" || !(wasLost ? isStop || isBuying : isStop && hadShop)) return;
+    history.replaceState({ notice: wasLost ? RESTARTED : NEW_SHOP }, "");
+    wasLost = hadShop = false;
     location.reload();
   };
 
@@ -52,7 +58,7 @@
     isLost = !isUp;
     wasLost ||= isLost;
     render();
-    if (wasLost && isUp) replaceLostShop();
+    if (isUp) replaceLostShop();
   };
 
   const probe = () => (probing ??= checkHealth().finally(() => (probing = null)));
@@ -113,8 +119,8 @@
 
   window.classServer = { send, submit, notify, readPage, canSend };
   addEventListener("DOMContentLoaded", () => {
-    if (history.state?.hasRestarted) {
-      notify(NEW_SHOP);
+    if (history.state?.notice) {
+      notify(history.state.notice);
       history.replaceState(null, "");
     }
     render();

@@ -62,6 +62,7 @@
   if (!DESK.test(path) && !query.has("follow") && !query.has("buy")) {
     window.slide = { isDedicated, isInTalk, create };
     if (hasStop) dataset.talkStop = talk.stop;
+    if (talk.question && stopAddress.pathname.startsWith("/lessons/")) dataset.lessonQuestion = "";
     if (hasStop || (isDedicated && CLASS_PAGES.test(path))) dataset.slide = isAtStop && talk.caption ? "title" : "";
     addEventListener("DOMContentLoaded", decorate);
     for (const type of ["pointermove", "pointerdown"]) addEventListener(type, showButtons);

@@ -8,7 +8,7 @@
   const TURN_MS_MAX = 5000;
   const CONTROLS = /^(deliver-\d|race-step-\d|scene-switch-\d|sale-(explain|simulate|protect))$/;
   // The first of these that the page has is its sentence.
-  const SENTENCES = [".compare-conclusion b", ".opening-verdict", ".dash-headline", ".dash-audit-verdict", ".shop-sentence", ".came-out strong", ".wall .headline", ".wall .question", "h1"];
+  const SENTENCES = [".compare-conclusion b", "#comparison-dialog[open] h2", ".opening-verdict", ".dash-headline", ".dash-audit-verdict", ".shop-sentence", ".came-out strong", ".wall .headline", ".wall .question", "h1"];
 
   const talk = JSON.parse(document.currentScript.dataset.talk);
   const stopAddress = new URL(talk.link ?? "/talk", location.origin);
@@ -137,6 +137,7 @@
   };
 
   const controls = () => {
+    if (find("#comparison-dialog[open]")) return [];
     const buttons = [...document.querySelectorAll("button[data-testid]")].filter((button) => CONTROLS.test(button.dataset.testid));
     if (find(".shows-sale")) return buttons.map(buttonControl);
     const stock = [...document.querySelectorAll("select[data-testid=protection-stock]")];
@@ -150,7 +151,7 @@
     const text = parts.map(textOf).join(" ").replace(/\s·\sWhy\?$/, "").trim();
     return {
       sentence: Array.from(text).slice(0, SENTENCE_CHARS_MAX).join(""),
-      tone: find(".is-oversold") ? "bad" : (element?.closest("[data-tone]")?.dataset.tone ?? ""),
+      tone: find(".is-oversold") && !element?.closest("dialog") ? "bad" : (element?.closest("[data-tone]")?.dataset.tone ?? ""),
       position: textOf(find(".scene-clicker > span")),
     };
   };
