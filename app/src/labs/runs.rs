@@ -15,7 +15,7 @@ use crate::testids;
 use crate::ui::units;
 
 /// The page's title, and the link to it.
-pub(crate) const TITLE: &str = "Runs";
+pub(crate) const TITLE: &str = "Earlier runs";
 /// The introduction.
 pub(crate) const ABOUT: &str = "The latest runs on this server, pinned runs first. Each has its own page that \
     you can share and step through. Pin a run to keep it when older runs are deleted.";

@@ -151,7 +151,7 @@ fn Head(workbench: Workbench, title: String) -> impl IntoView {
         <div class="page-head">
             <h1>{title}</h1>
             <Origin workbench />
-            <a class="button quiet-button" data-testid="to-runs" href=super::runs::PAGE>"Earlier runs"</a>
+            <a class="button quiet-button" data-testid="to-runs" href=super::runs::PAGE>{super::runs::TITLE}</a>
             <a class="button" data-testid=testids::COMPARE href=comparison>"Compare strategies"</a>
         </div>
     }

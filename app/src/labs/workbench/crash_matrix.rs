@@ -184,7 +184,7 @@ fn trying(design: &str) -> String {
 /// The engines, the non-default settings and the seed of the runs.
 fn tried_with_text(settings: &[String]) -> String {
     format!(
-        "Tested with {}. The dots also show failures that these settings cause without a crash.",
+        "Tested with {}. Each dot is one run. A failure may not need its crash, and another order of steps may break a design that holds here.",
         settings.join(", ")
     )
 }

@@ -128,7 +128,7 @@ fn card(board: &Board, column: usize, roles: &[Role]) -> AnyView {
         let is_same = |entry: &&Entry| planned.is(entry.step.as_deref());
         let mut stretches = past.chunk_by(|one, next| is_same(one) == is_same(next));
         let taken = stretches.rfind(|stretch| is_same(&stretch[0])).unwrap_or_default();
-        step(planned, taken, (cursor == Some(index)).then(|| cursor_id(column)))
+        step(planned, taken, is_retry(board, taken), (cursor == Some(index)).then(|| cursor_id(column)))
     };
     let (name, items) = (actor.name.clone(), steps.iter().enumerate().map(item).each());
     let is_folded = board.is_folded(column);
@@ -141,8 +141,18 @@ fn card(board: &Board, column: usize, roles: &[Role]) -> AnyView {
     .into_any()
 }
 
+/// Whether these executions of a step belong to a retry. The steps below it may still show the first try.
+fn is_retry(board: &Board, taken: &[&Entry]) -> bool {
+    let Some(first) = taken.first() else { return false };
+    let mut earlier = board.entries.iter().take_while(|entry| entry.seq < first.seq);
+    earlier.any(|entry| {
+        matches!(entry.event, Event::RetryPlanned { .. })
+            && (&entry.actor, &entry.operation) == (&first.actor, &first.operation)
+    })
+}
+
 /// Renders a step. `taken` has its latest executions in a row, whose values and results it then shows.
-fn step(planned: &Planned, taken: &[&Entry], cursor_id: Option<String>) -> AnyView {
+fn step(planned: &Planned, taken: &[&Entry], is_retry: bool, cursor_id: Option<String>) -> AnyView {
     let state = match taken.last().map(|entry| &entry.event) {
         Some(Event::Crashed) => "crashed",
         Some(Event::Blocked { .. } | Event::Queued { .. } | Event::LeaseRefused { .. }) | None => "open",
@@ -159,7 +169,7 @@ fn step(planned: &Planned, taken: &[&Entry], cursor_id: Option<String>) -> AnyVi
         view! { <code title=whole>{fragments}</code> }
     };
     let text = planned_text(&planned.label, planned.table.as_deref());
-    let result = result_text(taken).map(|result| view! { <b>{result}</b> });
+    let result = result_text(taken).map(|result| view! { <b>{is_retry.then_some("retry: ")}{result}</b> });
     let (current, statements) =
         (cursor_id.is_some().then_some("step"), statements.into_iter().map(statement).each());
     view! { <li id=cursor_id aria-current=current data-state=state><span>{text}</span>{result}{statements}</li> }.into_any()

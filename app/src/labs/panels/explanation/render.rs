@@ -204,6 +204,7 @@ fn guarantee_item(titles: String, pledge: &GuaranteeCheck) -> AnyView {
 
 /// Renders a text whose entry references are buttons that select the entry.
 fn with_buttons(text: &str) -> AnyView {
+    // No text may be empty, because the server renders that as a space.
     let mut parts = pieces(text).peekable();
     let mut views = Vec::new();
     // Otherwise a full stop after a button could wrap onto its own line.
@@ -213,14 +214,15 @@ fn with_buttons(text: &str) -> AnyView {
             Ok(seq) => {
                 let next = parts.peek().and_then(|next| next.err()).unwrap_or_default();
                 taken = next.len() - next.trim_start_matches(PUNCTUATION).len();
-                let end = next[..taken].to_owned();
+                let end = (taken > 0).then(|| next[..taken].to_owned());
                 views.push(view! { <span class="cited">{cited(seq)}{end}</span> }.into_any());
             }
             Err(text) => {
                 // A lab hides a button together with the space before it.
                 let text = &text[std::mem::take(&mut taken)..];
                 let before = text.strip_suffix(' ').filter(|_| parts.peek().is_some_and(Result::is_ok));
-                views.push(before.unwrap_or(text).to_owned().into_any());
+                let shown = Some(before.unwrap_or(text)).filter(|shown| !shown.is_empty());
+                views.extend(shown.map(|shown| shown.to_owned().into_any()));
                 views.extend(before.map(|_| view! { <span class="cite-gap">" "</span> }.into_any()));
             }
         }
