@@ -32,6 +32,19 @@ test('the bar goes back to before a double shipment while the cards stay live, a
   await expect(wrong).toHaveCount(0);
 });
 
+test('the bar stays under the pointer while it is dragged', async ({ lab, page, shop }) => {
+  await shop.open();
+  await lab.at('random-faults-start').click();
+  await expect(lab.at('random-faults-start')).toHaveCount(0);
+  const live = (await lab.at('rewind').boundingBox())!;
+  await page.mouse.move(live.x + live.width - 3, live.y + live.height / 2);
+  await page.mouse.down();
+  await page.mouse.move(live.x + live.width - 30, live.y + live.height / 2, { steps: 3 });
+  await expect(lab.at('rewind-live')).toBeVisible();
+  const past = (await lab.at('rewind').boundingBox())!;
+  expect(past.x + past.width).toBeCloseTo(live.x + live.width, 0);
+});
+
 test('a line of the activity and a curve lead to their moment, and a gate of the past cannot be switched', async ({ lab, page, shop }) => {
   await shop.open();
   await lab.at('protection-publishing').click();

@@ -107,6 +107,14 @@ test('Replay with the fix shows both timelines, and the old rows stay', async ({
   expect(await violations(page)).toEqual([]);
 });
 
+test('the replay of an outage says how long the outbox kept the event', async ({ lab, shop }) => {
+  await damage(shop, 'lost_events');
+  await shop.open();
+  await pressCount(lab, 'anomalies-lost_events');
+  await lab.at('why-replay').click();
+  await expect(lab.at('why-replayed')).toContainText('waited in the outbox for');
+});
+
 test('a replay that cannot strike says why, and switches nothing', async ({ lab, shop }) => {
   await damage(shop, 'double_shipments');
   await shop.trigger({ kind: 'cut', target: 'broker' });

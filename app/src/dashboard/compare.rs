@@ -103,6 +103,13 @@ impl Compare {
                 request_animation_frame(|| widgets::open(testids::COMPARE_DIALOG));
             }
         });
+        // A failure belongs to the shop that met it.
+        effect(move || {
+            self.shop.connection.id.track();
+            if self.comparison.with_untracked(|it| it.as_ref().is_some_and(|it| it.error.is_some())) {
+                self.comparison.set(None);
+            }
+        });
         let tab = move |question: &'static Question| {
             let is_chosen =
                 text(move || self.draft.with(|draft| draft.plan.question == question.name).to_string());

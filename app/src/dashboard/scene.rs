@@ -230,7 +230,7 @@ fn keep_address(Playback { shop, stop, .. }: Playback, manual: Manual, what_if: 
     });
 }
 
-/// Followers get the shop, whose feed names the scene, and as `shown` the sentence at which the film waits. Their
+/// Followers get the shop, whose feed names the scene, and as `shown` the sentence at which the animation waits. Their
 /// address stays the same for all scenes, so that they load the page once. `lit` has the open idea.
 fn sync_followers(playback: Playback, what_if: WhatIf) {
     let Playback { shop, player, .. } = playback;

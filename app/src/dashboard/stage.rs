@@ -1,6 +1,6 @@
 //! Draws the stage, on which real orders and events move through the shop as chips.
 //!
-//! A [`Scene`] has the traces of one trigger, and that trigger's script from `triggers`. `film` turns it into pictures and
+//! A [`Scene`] has the traces of one trigger, and that trigger's script from `triggers`. `frames` turns it into pictures and
 //! sentences, `overview` or `close_up` draws each picture as sprites, and the [`Player`] shows them one after another.
 //! `flow` shows all orders of a live shop instead. Only the last four modules below need a browser.
 //! The style is in `style/parts/shop-*.css`.
@@ -29,7 +29,7 @@ use std::sync::Arc;
 use leptos::prelude::*;
 use model::shop::Race;
 
-pub use self::head::{Extras, Verdict, head};
+pub use self::head::{Extras, VerdictCaption, head};
 pub use self::layer::LAYER;
 pub use self::layout::Zone;
 pub use self::player::{Player, change};

@@ -10,7 +10,7 @@ use crate::client::shops;
 use crate::client::transport::Failure;
 use crate::dashboard::dialogs::{rows, why};
 use crate::dashboard::stage::flow::{self, Followed, Host};
-use crate::dashboard::stage::{Subject, Surroundings, Verdict, Zone, sentences};
+use crate::dashboard::stage::{Subject, Surroundings, VerdictCaption, Zone, sentences};
 use crate::dashboard::state::{Dialogs, Measurements, Phase, Playlist, Shop, ShopConnection};
 use crate::dashboard::testids;
 use crate::dashboard::text::protections::{EARLIER_ROWS, IS_DRAINING};
@@ -113,7 +113,7 @@ fn is_draining(around: &Surroundings) -> bool {
 pub fn head(shop: Shop) -> AnyView {
     let Shop { connection, playlist, flow, .. } = shop;
     // The verdict waits until the picture has reached the cut, or its end.
-    let verdict = Memo::new(move |shown: Option<&Option<Verdict>>| {
+    let verdict = Memo::new(move |shown: Option<&Option<VerdictCaption>>| {
         if flow.moment().is_some() {
             return None;
         }

@@ -36,7 +36,7 @@ fn ago_ms(shop: Shop) -> Option<u64> {
     Some(shop.status.clock_ms.get().saturating_sub(moment.at_ms))
 }
 
-/// Renders the bar, and in the past its two buttons.
+/// Renders the bar, and in the past its two buttons. They stand before the bar, which must not move under a drag.
 pub fn bar(shop: Shop) -> AnyView {
     let flow = shop.flow;
     let redraw = Memo::new(move |_| shop.status.clock_ms.get() / REDRAW_MS);
@@ -61,6 +61,7 @@ pub fn bar(shop: Shop) -> AnyView {
     };
     view! {
         <div class="live-rewind" title=HELP>
+            {piece_when(move || flow.moment().is_some(), move || buttons(flow))}
             <span aria-hidden="true">{format!("\u{2212}{} s", SPAN_MS / 1_000)}</span>
             <div>
                 <div class="live-stretches">{stretches}</div>
@@ -78,7 +79,6 @@ pub fn bar(shop: Shop) -> AnyView {
                     on:input=drag
                 />
             </div>
-            {piece_when(move || flow.moment().is_some(), move || buttons(flow))}
         </div>
     }
     .into_any()

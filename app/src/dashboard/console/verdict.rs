@@ -5,7 +5,7 @@ use model::shop::{Action, Patch, Protection, Protections, ProtectionsPatch, Stoc
 
 use super::offer::{send_or_offer, switch_and_send};
 use super::stage::reveal_stage;
-use crate::dashboard::stage::{Subject, Verdict, triggers};
+use crate::dashboard::stage::{Subject, VerdictCaption, triggers};
 use crate::dashboard::state::pair::{FollowUp, Pair};
 use crate::dashboard::state::{Commands, LiveStatus, Measurements, Playlist, Results, Shop};
 use crate::dashboard::testids;
@@ -16,7 +16,7 @@ use crate::platform::reactive::{piece_when, text};
 use crate::ui::widgets::Button;
 
 /// The verdict on the scene that the stage shows, once that has been played and judged (tracked).
-pub fn of_scene(results: Results, playlist: Playlist) -> Option<Verdict> {
+pub fn of_scene(results: Results, playlist: Playlist) -> Option<VerdictCaption> {
     let player = playlist.player;
     let (action, subject) = player.with_shown(|shown| (shown.action, shown.subject));
     if !player.has_ended() || subject == Subject::Manual && playlist.has_held.get() {
@@ -33,7 +33,7 @@ pub fn of_scene(results: Results, playlist: Playlist) -> Option<Verdict> {
             outcome != OrdersState::Waiting && (!result.orders.is_empty() || result.counters.refused > 0);
         let sentence = format!("{}.", headline.trim_end_matches('.'));
         (is_judged || result.error.is_some())
-            .then_some(Verdict { sentence, is_broken: outcome == OrdersState::Broken })
+            .then_some(VerdictCaption { sentence, is_broken: outcome == OrdersState::Broken })
     })
 }
 
@@ -42,7 +42,7 @@ pub fn stage_button(shop: Shop) -> AnyView {
     let offers_faults = move || {
         let is_idle =
             !shop.playlist.shows_trigger() && !shop.tour.is_running.get() && !shop.layout.wants_sale.get();
-        is_idle && !shop.status.has_random_faults() && shop.flow.moment().is_none()
+        is_idle && !shop.status.has_random_faults()
     };
     view! {
         {next_button(shop, move || shop.playlist.shows_trigger() && !shop.playlist.shows_repair())}

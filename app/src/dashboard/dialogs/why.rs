@@ -22,7 +22,6 @@ use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, piece, text};
 use crate::ui::widgets::{self, Button};
 
-const FIND_AND_REPAIR: &str = "Find it with SQL, and repair it";
 const INBOX_ALTERNATIVE: &str = "An alternative, used in the labs: ship only when the event has the newest version. The version check then drops duplicates too.";
 const ROW_IS_NEWER: &str =
     "This is the row as it is now. The title has its numbers at the time of the anomaly.";
@@ -100,7 +99,7 @@ fn explanation(shop: Shop, subject: WhySubject, evidence: Option<&Evidence>) -> 
         Some(own) => own,
         None => vec![subject.rows.unwrap_or(all)],
     };
-    let shortcut = Button::new("why-to-repair", FIND_AND_REPAIR)
+    let shortcut = Button::new("why-to-repair", find_label(kind))
         .class("link-button")
         .on_press(|| browser::focus(REPAIR_ID));
     let protections =
@@ -134,6 +133,14 @@ fn explanation(shop: Shop, subject: WhySubject, evidence: Option<&Evidence>) -> 
     .into_any()
 }
 
+fn find_label(kind: AnomalyKind) -> &'static str {
+    if kind.remedy().is_ok() {
+        "Find it with SQL, and repair it"
+    } else {
+        "Find it with SQL, and see what to do"
+    }
+}
+
 /// Leads on to the other kinds of wrong rows, once this kind has none left.
 fn other_kinds(shop: Shop, kind: AnomalyKind) -> AnyView {
     let open = move || shop.measurements.damage.get().open;
@@ -162,7 +169,7 @@ fn find_and_repair(Shop { connection, measurements, results, .. }: Shop, kind: A
             [afterwards::find(connection, kind), afterwards::repair(connection, results, kind, true)]
         })
         .collect();
-    view! { <section class="after-both" id=REPAIR_ID tabindex="-1" aria-label=FIND_AND_REPAIR>{panels}</section> }.into_any()
+    view! { <section class="after-both" id=REPAIR_ID tabindex="-1" aria-label=find_label(kind)>{panels}</section> }.into_any()
 }
 
 /// Names the setting that has caused an anomaly, and offers its default.

@@ -149,7 +149,7 @@ pub fn listen_to_keys(playback: Playback, manual: Manual, what_if: WhatIf) {
             "1" if is_delivering => manual.delivery.deliver(1),
             "2" if is_delivering => manual.delivery.deliver(2),
             "3" if is_delivering => manual.delivery.deliver(3),
-            // These keys would play the film, which the starting race would then interrupt.
+            // These keys would play the animation, which the starting race would then interrupt.
             NEXT_STEP_KEY | "ArrowRight" | "ArrowDown" | "PageDown" if awaits_race => {}
             NEXT_STEP_KEY if is_delivering => delivery::forward(manual.delivery),
             NEXT_STEP_KEY if is_racing => manual.forward(),

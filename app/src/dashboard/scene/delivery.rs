@@ -62,7 +62,7 @@ pub fn stage(control: DeliveryControl) -> AnyView {
         control.read(|record| Some(picture::timeline(record, ending)))
     });
     if untrack(|| control.playback.shop.connection.can_control()) {
-        // The button that started the delivery has gone with its film.
+        // The button that started the delivery has gone with its animation.
         request_animation_frame(|| browser::focus(FIRST_BUTTON));
     }
     view! {

@@ -1,4 +1,4 @@
-//! Lets the user race a scene's writes or deliver its events by hand, in place of its film.
+//! Lets the user race a scene's writes or deliver its events by hand, in place of its animation.
 
 use leptos::prelude::*;
 use model::shop::scenes::SceneSpec;

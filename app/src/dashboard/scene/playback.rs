@@ -9,7 +9,7 @@ use model::shop::{PlayState, ScenePlay, SceneRequest};
 use super::requests::Requests;
 use super::route::Stop;
 use super::talk;
-use crate::dashboard::stage::{Player, Scene, Verdict, triggers};
+use crate::dashboard::stage::{Player, Scene, VerdictCaption, triggers};
 use crate::dashboard::state::{Phase, Shop};
 use crate::dashboard::text::verdicts::OrdersState;
 use crate::learn::path::{links, progress};
@@ -19,11 +19,11 @@ use crate::platform::reactive::effect;
 /// The number of a play that the shop has not confirmed yet.
 pub const UNCONFIRMED: u64 = 0;
 
-/// The way in which a play's film is shown.
+/// The way in which a play's animation is shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Pace {
     Reading,
-    /// The film waits at a sentence, or beyond the last one at its end.
+    /// The animation waits at a sentence, or beyond the last one at its end.
     At(usize),
 }
 
@@ -60,7 +60,7 @@ impl Playback {
             requests: Requests::new(shop.connection, shop.results),
         };
         effect(move || {
-            // Once the film runs again, a later pause must not return to the sentence at which it waited.
+            // Once the animation runs again, a later pause must not return to the sentence at which it waited.
             if !playback.player.is_paused() {
                 playback.pace.set_value(Pace::Reading);
             }
@@ -88,13 +88,13 @@ impl Playback {
         self.play.with(|play| play.state)
     }
 
-    /// The audit's verdict, once the play and its film have ended (tracked).
-    pub fn verdict(self) -> Option<Verdict> {
+    /// The audit's verdict, once the play and its animation have ended (tracked).
+    pub fn verdict(self) -> Option<VerdictCaption> {
         if !self.player.has_ended() || self.state() != PlayState::Ended {
             return None;
         }
         let (outcome, headline) = self.play.with(|play| play.results.last().map(triggers::headline))?;
-        Some(Verdict { sentence: format!("{headline}."), is_broken: outcome == OrdersState::Broken })
+        Some(VerdictCaption { sentence: format!("{headline}."), is_broken: outcome == OrdersState::Broken })
     }
 
     /// Shows a scene unplayed.
@@ -196,7 +196,7 @@ impl Playback {
         self.set_pace(pace);
     }
 
-    /// Shows a report: a later one of the same play lengthens the film, and any other replaces it.
+    /// Shows a report: a later one of the same play lengthens the animation, and any other replaces it.
     fn show(self, report: ScenePlay) {
         let Some(stop) = Stop::of(&report).filter(|_| self.play.with(|play| *play != report)) else { return };
         let mut scene = Scene::of_side(stop.scene, stop.index, &report.results, &report.traces);

@@ -52,7 +52,7 @@ pub fn stage(control: RaceControl, Host { fix, leave, next, links }: Host) -> An
         }
     };
     if untrack(|| control.shop.connection.can_control()) {
-        // A scene's button that started the race has gone with its film.
+        // A scene's button that started the race has gone with its animation.
         request_animation_frame(|| browser::focus(FIRST_BUTTON));
     }
     view! {

@@ -4,12 +4,13 @@ use leptos::prelude::*;
 use model::shop::{ActionResult, PlayState};
 
 use super::playback::{Pace, Playback};
-use crate::dashboard::stage::{Verdict, triggers};
+use crate::dashboard::stage::{VerdictCaption, triggers};
 use crate::dashboard::text::verdicts::OrdersState;
 use crate::platform::reactive::effect;
 
-/// Adds each repair to the film, and returns the verdict on the last picture: that of the play, or of its latest repair.
-pub fn follow(playback: Playback) -> Memo<Option<Verdict>> {
+/// Adds each repair to the animation, and returns the verdict on the last picture: that of the play, or of its latest
+/// repair.
+pub fn follow(playback: Playback) -> Memo<Option<VerdictCaption>> {
     let repairs = Memo::new(move |_| since_play(playback).unwrap_or_default());
     effect(move || {
         let repairs = repairs.get();
@@ -24,7 +25,7 @@ pub fn follow(playback: Playback) -> Memo<Option<Verdict>> {
         let of_play = playback.verdict()?;
         Some(match repairs.with(|repairs| repairs.last().map(triggers::headline)) {
             Some((outcome, headline)) => {
-                Verdict { sentence: format!("{headline}."), is_broken: outcome == OrdersState::Broken }
+                VerdictCaption { sentence: format!("{headline}."), is_broken: outcome == OrdersState::Broken }
             }
             None => of_play,
         })

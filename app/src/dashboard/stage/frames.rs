@@ -34,11 +34,11 @@ enum Pace {
     Still,
 }
 
-/// One picture of a film.
+/// One picture of an animation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Beat {
     pub picture: Picture,
-    /// The position of its sentence among those of the film.
+    /// The position of its sentence among those of the animation.
     pub sentence: usize,
     /// The journal entry of the last step that the picture shows.
     pub seq: u64,
@@ -112,8 +112,8 @@ impl Frames {
         &self.sentences[self.beat(index).sentence]
     }
 
-    /// The beat that shows a sentence best. That is its first, but its last if it ends the film or is about many steps.
-    /// For the opening it is the last in which no chip is on its way.
+    /// The beat that shows a sentence best. That is its first, but its last if it ends the animation or is about many
+    /// steps. For the opening it is the last in which no chip is on its way.
     pub fn picture_of(&self, sentence: usize) -> usize {
         let mut beats = self.beats.iter();
         let found = match sentence {
@@ -125,8 +125,8 @@ impl Frames {
         found.unwrap_or_else(|| self.last_index())
     }
 
-    /// The beat of a newer film of the same scene at which to go on from this one. New steps can put another sentence
-    /// in the beat's place, which must then be played from its start.
+    /// The beat of a newer animation of the same scene at which to go on from this one. New steps can put another
+    /// sentence in the beat's place, which must then be played from its start.
     pub fn position_in(&self, newer: &Self, index: usize) -> usize {
         let is_same = |index: &usize| newer.caption(*index).label == self.caption(*index).label;
         (0..=index.min(newer.last_index())).rfind(is_same).unwrap_or(0)

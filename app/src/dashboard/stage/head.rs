@@ -19,7 +19,7 @@ const SENTENCES: &str = "stage-sentences";
 
 /// What the audit says of a scene's orders.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Verdict {
+pub struct VerdictCaption {
     pub sentence: String,
     pub is_broken: bool,
 }
@@ -27,7 +27,7 @@ pub struct Verdict {
 /// What a page adds to a stage whose scenes the user starts and steps through.
 pub struct Extras {
     /// The verdict, once the scene has reached its end.
-    pub verdict: Memo<Option<Verdict>>,
+    pub verdict: Memo<Option<VerdictCaption>>,
     /// The one button that leads on from the scene.
     pub button: AnyView,
     /// Small buttons that follow Pause.

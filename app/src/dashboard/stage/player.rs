@@ -1,4 +1,4 @@
-//! Plays a scene's film beat by beat, while its traces may still grow.
+//! Plays a scene's animation beat by beat, while its traces may still grow.
 
 use std::time::Duration;
 
@@ -48,7 +48,7 @@ pub struct Shown {
     pub unsent: usize,
 }
 
-/// The scene and the position in its film.
+/// The scene and the position in its animation.
 struct Playback {
     scene: Scene,
     frames: Frames,
@@ -197,7 +197,7 @@ impl Player {
         self.has_ended.get()
     }
 
-    /// The number of sentences in the whole film so far, played or not (tracked).
+    /// The number of sentences in the whole animation so far, played or not (tracked).
     pub fn sentence_count(self) -> usize {
         self.sentence_count.get()
     }

@@ -199,7 +199,8 @@ impl Scene {
         self.protections.is_on(Protection::Routing)
     }
 
-    /// Whether an outage has ended in a picture. No step says so: the first publish shows it, or else the film's end.
+    /// Whether an outage has ended in a picture. No step says so: the first publish shows it, or else the animation's
+    /// end.
     pub fn is_broker_back(&self, picture: &Picture) -> bool {
         let is_shown = picture.is_last || picture.events.iter().any(|chip| !chip.place.is_unpublished());
         self.subject() == Subject::Recovery

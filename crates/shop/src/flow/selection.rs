@@ -23,8 +23,8 @@ pub(super) struct Selection {
     skipped: BTreeMap<MarkKind, u64>,
     /// The number of marks that may be sent now.
     saved: u64,
-    /// The healthy marks that were sent, and that no fault has used up.
-    credit: u64,
+    /// The healthy marks that were sent, and that no fault has used up, for each [`side`].
+    credits: [u64; 2],
     taken_ms: u64,
     faults_per_s: u64,
     others_per_s: u64,
@@ -38,13 +38,18 @@ fn is_fault(mark: &FlowMark) -> bool {
         || !matches!(mark.kind, MarkKind::Step(Requested | Committed | Published | Delivered | Applied))
 }
 
+/// The side of the picture that has a mark: 0 for an order's way to the stock, and 1 for an event's way to the tables.
+fn side(mark: &FlowMark) -> usize {
+    usize::from(mark.version.is_some() || mark.kind == MarkKind::Damage)
+}
+
 impl Selection {
     pub(super) const fn new() -> Self {
         Self {
             pending: Vec::new(),
             skipped: BTreeMap::new(),
             saved: SAVED_MAX,
-            credit: 0,
+            credits: [0; 2],
             taken_ms: 0,
             faults_per_s: 0,
             others_per_s: 0,
@@ -99,11 +104,17 @@ impl Selection {
         let room_for_faults = (faults.len() as u64).min(self.saved / (HEALTHY_FOR_EACH_FAULT + 1));
         healthy.retain(is_drawn);
         healthy.truncate(usize::try_from(self.saved - room_for_faults).unwrap_or(0));
-        self.credit = self.credit.min(CREDIT_MAX) + healthy.len() as u64;
-        let room_for_faults = room_for_faults.min(self.credit / HEALTHY_FOR_EACH_FAULT);
-        self.credit -= room_for_faults * HEALTHY_FOR_EACH_FAULT;
+        self.credits = self.credits.map(|credit| credit.min(CREDIT_MAX));
+        for index in &healthy {
+            self.credits[side(&marks[*index])] += 1;
+        }
         faults.sort_by_key(|index| (marks[*index].kind != MarkKind::Damage, !is_drawn(index)));
-        faults.truncate(usize::try_from(room_for_faults).unwrap_or(0));
+        let is_paid_for = |index: &usize| {
+            let credit = &mut self.credits[side(&marks[*index])];
+            credit.checked_sub(HEALTHY_FOR_EACH_FAULT).map(|left| *credit = left).is_some()
+        };
+        let faults =
+            faults.into_iter().filter(is_paid_for).take(usize::try_from(room_for_faults).unwrap_or(0));
         healthy.into_iter().chain(faults).collect()
     }
 
@@ -155,6 +166,22 @@ mod tests {
                 selection.add(FlowMark::new(if order % 3 == 0 { APPLIED } else { CONFLICT }, 0, Some(order)));
             }
             drawn = selection.take(frame * 200).marks;
+        }
+        let faults = drawn.iter().filter(|mark| is_fault(mark)).count();
+        assert!(faults > 0 && faults * 2 <= drawn.len(), "{faults} of {}", drawn.len());
+    }
+
+    #[test]
+    fn healthy_events_make_no_room_for_the_faults_of_orders() {
+        let (mut selection, mut drawn) = (Selection::new(), Vec::new());
+        for frame in 1..=50 {
+            for order in 0..200 {
+                let mark = |kind| FlowMark::new(kind, 0, Some(order));
+                let event = FlowMark { version: Some(1), ..mark(APPLIED) };
+                let all = [mark(MarkKind::Step(StepKind::Requested)), mark(CONFLICT)];
+                all.into_iter().chain(std::iter::repeat_n(event, 9)).for_each(|mark| selection.add(mark));
+            }
+            drawn.extend(selection.take(frame * 200).marks.into_iter().filter(|mark| side(mark) == 0));
         }
         let faults = drawn.iter().filter(|mark| is_fault(mark)).count();
         assert!(faults > 0 && faults * 2 <= drawn.len(), "{faults} of {}", drawn.len());

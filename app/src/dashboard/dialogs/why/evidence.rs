@@ -7,7 +7,7 @@ mod damage;
 mod steps;
 
 use leptos::prelude::*;
-use model::journal::event::Entry;
+use model::journal::event::{Entry, Event};
 use model::shop::AnomalyKind;
 
 use self::steps::Steps;
@@ -15,6 +15,7 @@ use crate::dashboard::dialogs::why;
 use crate::pictures::sql::weighted_fragments;
 use crate::pictures::timeline::{Timeline, TimelineView};
 use crate::platform::reactive::Each;
+use crate::ui::units::duration;
 
 const INCOMPLETE: &str =
     "The steps that are still in memory do not show the whole cause. The anomaly was found in the tables.";
@@ -31,16 +32,27 @@ pub fn show(kind: AnomalyKind, entries: &[Entry]) -> AnyView {
         timeline.level = levels.next();
         timeline.more_levels = levels.collect();
     }
-    picture_and_list(timeline, note, entries)
+    picture_and_list(timeline, note.map(str::to_owned), entries)
 }
 
 /// Renders the steps of an order that a protection has saved from this kind of anomaly.
 pub fn show_fixed(kind: AnomalyKind, entries: &[Entry]) -> AnyView {
     let steps = Steps::of(kind, entries, true);
-    picture_and_list(Timeline::new(steps.lanes, steps.moments), None, entries)
+    let note = wait_in_outbox(entries).filter(|_| kind == AnomalyKind::LostEvents);
+    picture_and_list(Timeline::new(steps.lanes, steps.moments), note, entries)
 }
 
-fn picture_and_list(timeline: Timeline, note: Option<&'static str>, entries: &[Entry]) -> AnyView {
+/// Says how long an event waited for its publish, because the timeline has no scale.
+fn wait_in_outbox(entries: &[Entry]) -> Option<String> {
+    let commit = entries.iter().find(|entry| matches!(entry.event, Event::Committed))?;
+    let publish = entries.iter().find(|entry| matches!(entry.event, Event::Published { .. }))?;
+    let wait = duration(publish.at_us.checked_sub(commit.at_us)?);
+    Some(format!(
+        "The event was committed with its order, and waited in the outbox for {wait}, until the relay could send it."
+    ))
+}
+
+fn picture_and_list(timeline: Timeline, note: Option<String>, entries: &[Entry]) -> AnyView {
     let picture = (!timeline.moments.is_empty())
         .then(|| view! { <div class="run-picture why-picture"><TimelineView timeline /></div> });
     view! {

@@ -114,12 +114,6 @@ fn gate(around: Memo<Surroundings>, host: Host, station: Station, protection: Pr
             let note = match (protection, all.ordering) {
                 (Protection::Ordering, Ordering::VersionCheck) => "only for the view".to_owned(),
                 (Protection::Ordering, Ordering::Buffer) => waiting(around.buffer_depth),
-                (Protection::Dedup, _)
-                    if all.is_on(protection)
-                        && let Some(keeps_s) = around.traffic.inbox_keeps_s =>
-                {
-                    format!("forgets after {keeps_s} s")
-                }
                 _ => String::new(),
             };
             let position = match (all.is_on(protection), around.traffic.is_protected(all, protection)) {
@@ -127,7 +121,13 @@ fn gate(around: Memo<Surroundings>, host: Host, station: Station, protection: Pr
                 (true, false) => "unsafe",
                 (true, true) => "on",
             };
-            (position, gate_text(protection, all, replicas), note)
+            let name = match around.traffic.inbox_keeps_s {
+                Some(keeps_s) if protection == Protection::Dedup && all.is_on(protection) => {
+                    format!("inbox: {keeps_s} s")
+                }
+                _ => gate_text(protection, all, replicas),
+            };
+            (position, name, note)
         })
     });
     view! {

@@ -1,4 +1,4 @@
-//! Tests films and their sprites on traces as the shop writes them.
+//! Tests animations and their sprites on traces as the shop writes them.
 
 mod close_ups;
 

@@ -6,7 +6,7 @@ use model::shop::scenes::SceneSpec;
 
 use super::{controls, first_side};
 use crate::dashboard::scene_link;
-use crate::dashboard::stage::{self, Extras, Player, Scene, Surroundings, Verdict};
+use crate::dashboard::stage::{self, Extras, Player, Scene, Surroundings, VerdictCaption};
 use crate::dashboard::text::verdicts::OrdersState;
 use crate::learn::lesson::plan::RecordedTrigger;
 use crate::platform::reactive::attribute;
@@ -17,7 +17,7 @@ const RECORDED_SHOP: &str =
 /// One side's scene, and the audit's verdict on it.
 struct RecordedSide {
     scene: Scene,
-    verdict: Option<Verdict>,
+    verdict: Option<VerdictCaption>,
 }
 
 impl RecordedSide {
@@ -27,7 +27,7 @@ impl RecordedSide {
         let headline = results.last().map(stage::triggers::headline);
         let verdict =
             headline.filter(|(outcome, _)| *outcome != OrdersState::Waiting).map(|(outcome, sentence)| {
-                Verdict { sentence: format!("{sentence}."), is_broken: outcome == OrdersState::Broken }
+                VerdictCaption { sentence: format!("{sentence}."), is_broken: outcome == OrdersState::Broken }
             });
         Self { scene: Scene::of_side(spec, index, &results, &traces.pop().unwrap_or_default()), verdict }
     }

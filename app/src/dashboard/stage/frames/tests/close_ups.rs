@@ -1,4 +1,4 @@
-//! Tests the films of the registry's scenes, and what their last pictures show.
+//! Tests the animations of the registry's scenes, and what their last pictures show.
 
 use model::shop::scenes::SceneSpec;
 use model::shop::{ActionResult, Stock, StockRow};
