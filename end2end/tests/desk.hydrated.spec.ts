@@ -191,10 +191,11 @@ test('without a class, a restart keeps the stop and says that the shop is new', 
 test('a stop replaces a shop that has stopped without an outage', async ({ page }) => {
   const server = await Server.start(['--no-temporary-postgres', '--playlist', 'short']);
   try {
-    const created = page.waitForResponse((response) => response.url().endsWith('/api/v1/systems') && response.ok());
     await page.goto(`${server.url}/talk/5`);
-    const { id } = (await (await created).json()) as { id: string };
     await expect(page.getByTestId('dashboard')).toHaveAttribute('data-phase', 'live');
+    const id = await page.getByTestId('dashboard').getAttribute('data-system');
+    // The second probe begins only after the first has seen the live shop.
+    await page.waitForResponse('**/healthz');
     await page.waitForResponse('**/healthz');
     await page.request.delete(`${server.url}/api/v1/systems/${id}`);
     await expect(page.getByTestId('room-connection')).toContainText('has started anew');
