@@ -35,22 +35,26 @@ test('the cards share the first screen with a close-up, a hold and a race, and t
     await expect(lab.at(id)).not.toBeInViewport();
   }
   const before = await tops();
+  // The stage's height has a fraction of a pixel, which may round either way.
+  const expectInPlace = async (): Promise<void> => {
+    for (const [index, top] of (await tops()).entries()) expect(Math.abs(top - before[index]!)).toBeLessThanOrEqual(1);
+  };
 
   await lab.at('trigger-duplicate').click();
   await expect(lab.at('stage').locator('[data-focus="close-up"]')).toBeVisible();
   await expect.poll(() => rises(lab, 'duplicates', 'first')).toBe(true);
   await expect(markers(lab, 'duplicates')).toHaveText(['Duplicate']);
   await expect(markers(lab, 'writes')).toHaveCount(0);
-  expect(await tops()).toEqual(before);
+  await expectInPlace();
 
   await lab.at('hold').click();
   await expect(lab.at('hold-release')).toBeVisible();
-  expect(await tops()).toEqual(before);
+  await expectInPlace();
   await lab.at('hold-release').click();
   await expect(lab.at('hold-release')).toBeHidden();
   await lab.at('hold-writes').click();
   await expect(lab.at('race')).toBeVisible();
-  expect(await tops()).toEqual(before);
+  await expectInPlace();
   expect(await page.evaluate(() => scrollY)).toBe(0);
 });
 
