@@ -101,6 +101,12 @@ impl Draft {
         }
     }
 
+    /// The property `message_id` of AMQP, by which a consumer may recognise a duplicate.
+    pub fn amqp_message_id(&self) -> Option<&str> {
+        let Envelope::Amqp(properties) = &self.envelope else { return None };
+        properties.message_id().as_ref().map(|id| id.as_str())
+    }
+
     pub(crate) fn bytes(&self) -> &[u8] {
         self.body.as_deref().unwrap_or_default()
     }

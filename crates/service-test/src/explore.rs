@@ -33,6 +33,7 @@ mod sampling;
 pub(crate) mod saved;
 mod schedule;
 mod shown;
+mod slow_timers;
 pub(crate) mod stepper;
 #[cfg(test)]
 mod tests;
@@ -115,6 +116,8 @@ struct Attempt {
     /// A summary of the step at which a run last diverged from its planned schedule.
     divergence: Option<String>,
     replayed: Option<Replayed>,
+    /// The verdict's sentence on an invariant whose data neither a run nor a timer has changed.
+    timer_caveat: Option<String>,
     /// Whether the dashboard's list of fault scenarios has been built since the search last restarted.
     is_surveyed: bool,
     /// Whether all runs and checks needed for the verdict have completed.
@@ -327,6 +330,14 @@ impl<'w> Explorer<'w> {
 
     fn decide(&self) -> Report<'_> {
         Report::decide(&self.evaluator.runner, &self.attempt, &self.budget)
+    }
+
+    /// Whether the search has made all its runs, and has found neither a violation nor a doubt.
+    fn would_hold(&self) -> bool {
+        let (_, doubts) = self.decide().into_verdict();
+        self.attempt.end() == Some(End::Exhausted)
+            && self.attempt.findings.shown().is_none()
+            && doubts.is_empty()
     }
 
     fn report(&self) -> Tested {
@@ -586,6 +597,9 @@ impl<'w> Explorer<'w> {
         evaluator.runner.world.testbed.fleet.check_connections()?;
         self.explain_finding().await?;
         self.attempt.add_last_doubts(&self.evaluator);
+        if self.would_hold() {
+            self.await_slow_timers().await?;
+        }
         Ok(())
     }
 }

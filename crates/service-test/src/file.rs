@@ -1,5 +1,6 @@
 //! A test file: the service and its workers, their setup, the requests and messages, and the invariants.
 
+mod after_call;
 mod bases;
 mod capture;
 pub(crate) mod cast;
@@ -17,6 +18,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+pub(crate) use after_call::AfterCall;
 pub(crate) use capture::{Capture, Source};
 pub(crate) use cdc::{Cdc, Converter};
 pub(crate) use messages::{Destination, Message, Topic};
@@ -118,6 +120,13 @@ impl Parts {
     pub(crate) fn requests(&self) -> impl Iterator<Item = &Request> {
         let of_sessions = self.programs.iter().flat_map(|program| &program.requests);
         self.setup.requests.iter().chain(of_sessions).chain(&self.after)
+    }
+
+    /// Each webhook that waits for a call, with that call.
+    pub(crate) fn webhooks_after_calls(&self) -> impl Iterator<Item = (&Request, &AfterCall)> {
+        self.programs
+            .iter()
+            .filter_map(|program| Some((program.requests.first()?, program.after_call.as_ref()?)))
     }
 
     /// Returns the launch settings of all services, followed by those of all workers.
@@ -340,6 +349,8 @@ pub(crate) struct Program {
     /// Whether all copies send identical requests, which makes them interchangeable.
     pub is_symmetric: bool,
     pub keeps_cookies: bool,
+    /// The call that must begin before this webhook is sent.
+    pub after_call: Option<AfterCall>,
 }
 
 /// One copy of a `[[session]]`, or one delivery of a `[[message]]`.

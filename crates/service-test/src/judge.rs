@@ -9,6 +9,7 @@ mod held_ids;
 mod horizon;
 pub(crate) mod serial;
 pub(crate) mod takeovers;
+pub(crate) mod untested;
 pub(crate) mod verdict;
 mod work;
 

@@ -178,6 +178,12 @@ pub(crate) enum TransactionEnd {
     RolledBack,
 }
 
+impl Http {
+    pub(crate) fn path(&self) -> &str {
+        self.target.split('?').next().unwrap_or_default()
+    }
+}
+
 impl Statement {
     /// PostgreSQL's error message if the SQL itself is wrong, as with a bad name, syntax or type.
     pub(crate) fn coding_error(&self) -> Option<&str> {
@@ -221,12 +227,25 @@ impl StepBody {
         if let Self::Statement(statement) = self { Some(statement) } else { None }
     }
 
+    /// The step's call to `{{outside}}`, if that call has taken effect.
+    pub(crate) fn outside_call(&self) -> Option<&Http> {
+        match self {
+            Self::Call(call) | Self::Fault(Fault::LostCall(call)) => Some(call),
+            _ => None,
+        }
+    }
+
+    /// Whether the step asks `{{outside}}` or another service to change something at this path.
+    pub(crate) fn calls(&self, path: &str) -> bool {
+        let call = if let Self::ServiceCall(call) = self { Some(call) } else { self.outside_call() };
+        call.is_some_and(|call| call.path() == path && !only_reads(&call.method))
+    }
+
     /// Whether the step has an effect outside the database: a call to `{{outside}}` or a publish.
     pub(crate) fn is_outgoing(&self) -> bool {
         match self {
-            Self::Call(_) | Self::Fault(Fault::LostCall(_)) => true,
             Self::Broker(step) => step.act == fake_brokers::Act::Publish,
-            _ => false,
+            _ => self.outside_call().is_some(),
         }
     }
 
@@ -235,7 +254,7 @@ impl StepBody {
         match self {
             Self::Statement(statement) => outline_of(&statement.source),
             Self::Request(http) | Self::Call(http) | Self::ServiceCall(http) => {
-                format!("{} {}", http.method, http.target.split('?').next().unwrap_or_default())
+                format!("{} {}", http.method, http.path())
             }
             Self::Command(command) => command.name.clone(),
             other => other.title(),
@@ -277,6 +296,11 @@ impl Step {
             _ => None,
         }
     }
+}
+
+/// Whether a request with this HTTP method changes nothing on the server that gets it.
+pub(crate) fn only_reads(method: &str) -> bool {
+    matches!(method, "GET" | "HEAD")
 }
 
 /// Shortens SQL to one line, and replaces its string literals with an ellipsis.

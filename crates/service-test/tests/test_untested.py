@@ -16,7 +16,9 @@ from scripted import (
     environment,
     first_time,
     need,
+    one,
     scripted,
+    send,
     service,
     two,
 )
@@ -30,6 +32,20 @@ class Calls(ScriptedCase):
     def test_double_charge_without_an_invariant_is_undecided(self) -> None:
         pay = branch("select from counter where n = 0", [call(), "update counter set n = 1"])
         self.assert_undecided(scripted(two(pay), invariant=None, **QUICK), "POST /events.*2 against 1.*invariant")
+
+    def test_charge_that_a_crash_repeats_is_undecided_unless_it_repeats_its_key(self) -> None:
+        def paying(key: str) -> Table:
+            pay = branch("select from counter where n = 0", [call(key=key), "update counter set n = 1"])
+            return scripted(one(pay), invariant=None, faults=["crash"], **QUICK)
+
+        self.assert_undecided(paying("none"), "with a fault made the call POST /events.*2 against 1")
+        self.assert_holds(paying("order-1"))
+
+    def test_second_publish_is_undecided_unless_a_fault_has_caused_it(self) -> None:
+        ship = branch("select from counter where n = 0", [send("ship"), "update counter set n = 1"])
+        keys: Table = {"invariant": None, "service": service(AMQP_URL="{{amqp_url}}"), **QUICK}
+        self.assert_undecided(scripted(two(ship), **keys), "published to ship.*2 against 1.*interleave.published")
+        self.assert_holds(scripted(one(ship), faults=["crash"], **keys))
 
     @full_tier
     def test_single_charge_with_a_new_id_in_its_path_holds(self) -> None:
@@ -46,6 +62,17 @@ class SlowPoller(ScriptedCase):
     def test_invariant_on_a_table_that_nothing_wrote_is_undecided(self) -> None:
         file = self.queued("select (select count(*) from sent) <= (select count(*) from job)")
         self.assert_undecided(file, "rows of job.*no run changed sent")
+
+    @full_tier
+    def test_timer_that_is_slower_than_the_search_is_undecided(self) -> None:
+        charge = [need("select id from orders where status = 'new'"), call(), "update orders set status = 'paid'"]
+        file = scripted(
+            two("insert into orders (status) values ('new')"),
+            sql="create table orders (id serial primary key, status text)",
+            invariant="select count(*) <= 2 from interleave.calls",
+            service=service(JOB=charge, INTERVAL_SECONDS=8),
+        )
+        self.assert_undecided(file, "(?i)shorten")
 
     @full_tier
     def test_invariant_on_the_queue_itself_holds(self) -> None:

@@ -114,6 +114,14 @@ impl Analysis {
         Some(oids)
     }
 
+    /// The tables of the schema that a query reads, also through views and functions. Each table is given as its own oid
+    /// and those of its partitions. Unlike [`Self::tables_read`], this leaves out what it does not understand.
+    pub(crate) fn known_tables_read(&self, database: DatabaseId, sql: &str) -> BTreeSet<&[u32]> {
+        let accesses = Access::of_source(&self.schema.of(database), sql);
+        let scans = accesses.iter().flat_map(|access| &access.scans);
+        scans.map(|scan| &self.schema.tables[scan.table].oids[..]).collect()
+    }
+
     /// Whether the statement's conditions may match the old or the new row, and it uses a column that
     /// changed.
     pub(crate) fn may_read(&mut self, statement: &Statement, change: &RowChange) -> bool {

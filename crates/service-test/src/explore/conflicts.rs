@@ -14,6 +14,7 @@ pub(crate) fn between_moves(world: &mut World, record: &Record) -> Vec<(usize, u
     let mut steps = world.testbed.analysis.races(record.steps());
     steps.extend(with_expiry(world, record));
     steps.extend(with_crash(record));
+    steps.extend(with_awaited_calls(world, record));
     steps.extend(within_a_process(world, record));
     let mut moves = BTreeSet::new();
     for (one, other) in steps {
@@ -50,6 +51,20 @@ fn with_crash(record: &Record) -> Vec<(StepId, StepId)> {
     let victim = record.steps()[crash].actor;
     let is_struck = |step: &Step| step.actor != victim && step.process == record.steps()[crash].process;
     crash.earlier().filter(|index| is_struck(&record.steps()[*index])).map(|index| (index, crash)).collect()
+}
+
+/// Pairs each call with the webhooks that wait for it, because it lets them start.
+fn with_awaited_calls(world: &World, record: &Record) -> Vec<(StepId, StepId)> {
+    let mut pairs = Vec::new();
+    for (webhook, step) in record.steps().iter_enumerated() {
+        if !matches!(step.body, StepBody::Request(_)) || !world.cast.is_session(step.actor) {
+            continue;
+        }
+        let Some(awaited) = &world.file.program(step.actor).after_call else { continue };
+        let calls = webhook.earlier().filter(|call| record.steps()[*call].body.calls(&awaited.path));
+        pairs.extend(calls.map(|call| (call, webhook)));
+    }
+    pairs
 }
 
 /// Pairs all steps of different requests or consumers that share a service process, because they may conflict

@@ -3,8 +3,8 @@
 use sql_check::SERIAL_INVARIANT;
 
 use super::evaluator::RunEvaluator;
-use crate::file::{Assumption, Service};
-use crate::judge::activity::Activity;
+use crate::file::{AfterCall, Assumption, Service};
+use crate::judge::activity::{Activity, never_sent};
 use crate::report::doubt::{Doubt, Doubts, Reason};
 use crate::run::Runner;
 use crate::run::clock::Postponed;
@@ -30,6 +30,7 @@ pub(crate) fn excuses(evaluator: &RunEvaluator<'_>, record: &Record) -> Doubts {
     excuses.extend(merged_servers(world));
     excuses.extend(failure_by_guard(world, record));
     excuses.extend(copies_without_shared_state(world));
+    excuses.extend(call_never_made(evaluator, record));
     // A race is still worth confirming and explaining if the serial run passes in spite of the refusal.
     if record.is_serial() || evaluator.baseline().is_none_or(|baseline| baseline.is_broken()) {
         excuses.extend(refused_connections(world));
@@ -44,6 +45,16 @@ pub(crate) fn excuses(evaluator: &RunEvaluator<'_>, record: &Record) -> Doubts {
             .extend(other_connections(world).filter(|_| may_get_work_elsewhere(&evaluator.runner, record)));
     }
     excuses
+}
+
+/// Reports a webhook that was not sent, because neither this run nor the serial one made the call that it waits for.
+fn call_never_made(evaluator: &RunEvaluator<'_>, record: &Record) -> Option<Doubt> {
+    let is_made = |call: &AfterCall| {
+        record.has_called(&call.path)
+            || evaluator.serial_run().is_some_and(|serial| serial.has_called(&call.path))
+    };
+    let (webhook, call) = evaluator.world().file.webhooks_after_calls().find(|(_, call)| !is_made(call))?;
+    Some(never_sent(webhook, Some(call)))
 }
 
 /// Reports a retry that was never run, because a fault delayed it beyond the default simulated time limit.

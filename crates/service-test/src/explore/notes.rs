@@ -114,7 +114,7 @@ pub(super) fn of_search(evaluator: &RunEvaluator<'_>, attempt: &Attempt, verdict
 }
 
 /// The caveats printed after a `holds` verdict, such as that retries outlasted the longest outage.
-pub(super) fn caveats(world: &World, timing: &Timing) -> Vec<String> {
+pub(super) fn caveats(world: &World, timing: &Timing, attempt: &Attempt) -> Vec<String> {
     let hidden = timing.outages.hidden_by().map(|remedy| {
         let length = span(waits::OUTAGE);
         format!(
@@ -135,7 +135,22 @@ pub(super) fn caveats(world: &World, timing: &Timing) -> Vec<String> {
         .chain(timing.endless_jobs.caveat())
         .chain(timing.tries.caveats())
         .chain(idle)
+        .chain(attempt.timer_caveat.clone())
+        .chain(inferred_orders(world))
         .collect()
+}
+
+/// Names each order of a call and a webhook that the test has inferred.
+fn inferred_orders(world: &World) -> impl Iterator<Item = String> {
+    let inferred = world.file.webhooks_after_calls().filter(|(_, call)| call.is_inferred);
+    inferred.map(|(webhook, call)| {
+        format!(
+            "The webhook {} was sent only after a call to {}, because the stub of that call issues its id. If it can \
+             come earlier, add after_call = false to its [[message]].",
+            webhook.title(),
+            call.path
+        )
+    })
 }
 
 fn time_notes(evaluator: &RunEvaluator<'_>, observations: &Observations) -> Vec<String> {

@@ -91,7 +91,7 @@ impl<'a> Report<'a> {
                 .and_then(|found| found.violation.waited)
                 .map(|time| time.as_millis() as u64),
             caveats: if self.verdict == Verdict::Holds {
-                notes::caveats(world, &evaluator.runner.timing)
+                notes::caveats(world, &evaluator.runner.timing, self.attempt)
             } else {
                 Vec::new()
             },

@@ -47,6 +47,9 @@ struct File {
     /// Whether a service that several processes call had two processes by default. False in older files.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     doubles_called_services: bool,
+    /// Whether a webhook waited for a call that the test file does not name. False in older files.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    infers_after_call: bool,
     /// The Kafka consumers whose partition assignments appear in `choices`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     assigned: Vec<String>,
@@ -96,6 +99,7 @@ impl SavedRun {
             awaits_commit_timer: record.variation().awaits_commit_timer,
             quick_retries: record.variation().quick_retries,
             doubles_called_services: file.services.iter().any(|service| service.is_doubled),
+            infers_after_call: file.webhooks_after_calls().any(|(_, call)| call.is_inferred),
             assigned: assigned_consumers(record).into_iter().map(name).collect(),
             choices: Schedule::of(record).entries.iter_enumerated().map(choice).collect(),
         };
@@ -108,6 +112,11 @@ impl SavedRun {
         if serde_json::from_str::<File>(text).is_ok_and(|saved| !saved.doubles_called_services) {
             for service in parts.services.iter_mut().filter(|service| service.is_doubled) {
                 (service.processes, service.is_doubled) = (1, false);
+            }
+        }
+        if serde_json::from_str::<File>(text).is_ok_and(|saved| !saved.infers_after_call) {
+            for program in &mut parts.programs {
+                program.after_call.take_if(|call| call.is_inferred);
             }
         }
         Self::read(text, &parts)?;

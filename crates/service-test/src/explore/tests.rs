@@ -12,6 +12,7 @@ mod rest;
 mod systems;
 mod time;
 mod tries;
+mod untested;
 mod workers;
 
 use std::path::Path;

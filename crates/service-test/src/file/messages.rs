@@ -11,8 +11,8 @@ use crate::step::ids::LineNumber;
 /// A message with one of these keys goes to a broker.
 pub(crate) const DESTINATION_KEYS: [&str; 3] = ["topic", "queue", "exchange"];
 pub(crate) const BROKER_KEYS: [&str; 3] = ["routing_key", "key", "partition"];
-const HTTP_KEYS: [&str; 8] =
-    ["service", "path", "method", "form", "multipart", "sign", "status", "deliveries"];
+const HTTP_KEYS: [&str; 9] =
+    ["service", "path", "method", "form", "multipart", "sign", "status", "deliveries", "after_call"];
 
 #[derive(Clone)]
 pub(crate) struct Topic {

@@ -13,8 +13,8 @@ use super::programs::{self, Declared};
 use super::request::{self, REQUEST_KEYS, Request};
 use super::table::{Document, Table, Value, suggest};
 use super::{
-    Assumption, FaultKind, Invariant, Located, Parts, Program, Read, Session, Setup, Stub, cdc, error_at,
-    fingerprint, name_of_copy, template,
+    Assumption, FaultKind, Invariant, Located, Parts, Program, Read, Session, Setup, Stub, after_call, cdc,
+    error_at, fingerprint, name_of_copy, template,
 };
 use crate::limits::{HORIZON_SECONDS_MAX, SESSIONS_MAX, STEPS_MAX};
 use crate::step::ids::{ClientId, DatabaseId};
@@ -34,6 +34,9 @@ pub(super) fn parse(text: &str, folder: &Path, read: Read<'_>) -> Result<Parts, 
     let top = Top::new(bases::top_level(&own, &own_entries)?, levels.collect::<Result<_, _>>()?);
 
     let mut file = parts(&top, folder, read)?;
+    let mut webhooks = message_tables(&top)?;
+    webhooks.retain(|table| !messages::is_for_a_broker(table));
+    after_call::assign(&top, &webhooks, &mut file)?;
     programs::count_processes(&mut file)?;
     check_cookies(&file)?;
     messages::check(&file)?;
@@ -218,7 +221,8 @@ pub(super) fn setup_of(table: &Table<'_>, declared: &Declared, read: Read<'_>) -
 
 fn message_tables<'a>(top: &Top<'a>) -> Result<Vec<Table<'a>>, ScriptError> {
     let of_requests = REQUEST_KEYS.into_iter().filter(|key| *key != "capture");
-    let keys = of_requests.chain(["name", "deliveries"]).chain(DESTINATION_KEYS).chain(BROKER_KEYS);
+    let keys =
+        of_requests.chain(["name", "deliveries", after_call::KEY]).chain(DESTINATION_KEYS).chain(BROKER_KEYS);
     top.list("message", "[[message]]", &keys.collect::<Vec<_>>())
 }
 
@@ -262,7 +266,7 @@ fn sessions(
         }
         let is_symmetric = !requests.iter().any(|request| request.uses_client_id);
         let keeps_cookies = table.flag("cookies")?;
-        programs.push(Program { requests, is_message: false, is_symmetric, keeps_cookies });
+        programs.push(Program { requests, is_message: false, is_symmetric, keeps_cookies, after_call: None });
     }
     for table in messages {
         let requests = vec![Request::parse(table, declared, &mut captured.to_vec())?];
@@ -274,7 +278,13 @@ fn sessions(
             let name = name_of_copy(&name, copy, deliveries);
             sessions.push(Session { name, program: programs.len(), client_id });
         }
-        programs.push(Program { requests, is_message: true, is_symmetric: true, keeps_cookies: false });
+        programs.push(Program {
+            requests,
+            is_message: true,
+            is_symmetric: true,
+            keeps_cookies: false,
+            after_call: None,
+        });
     }
     Ok((programs, sessions))
 }

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::backlog::Backlog;
 use super::chance::Chance;
+use super::untested::Changes;
 use super::work::Scope;
-use crate::file::{Parts, Request};
+use crate::file::{AfterCall, Parts, Request};
 use crate::report::doubt::{Doubt, Reason, Status};
 use crate::run::RequestId;
 use crate::run::record::{Answer, Record};
@@ -55,6 +56,8 @@ pub(crate) struct Activity {
     has_statements: bool,
     /// Whether any run had something to explore: a choice of step order, a possible fault, or a time jump.
     pub had_choice: bool,
+    /// The tables that any run has written, and whether any run has made a call or a publish.
+    pub changes: Changes,
     backlog: Backlog,
     chance: Chance,
 }
@@ -95,6 +98,17 @@ fn always_refused(request: &Request, status: Status) -> Reason {
     Reason::AlwaysRefused { request: request.title(), status, is_signed: request.sign.is_some() }
 }
 
+/// Reports a request that was never sent. A webhook has waited for its `call`, and any other request for a capture.
+pub(crate) fn never_sent(request: &Request, call: Option<&AfterCall>) -> Doubt {
+    let reason = match call.cloned() {
+        Some(AfterCall { path, is_inferred }) => {
+            Reason::CallNeverMade { webhook: request.title(), path, is_inferred }
+        }
+        None => Reason::NeverSent { request: request.title() },
+    };
+    reason.at(request.line)
+}
+
 impl Activity {
     pub(crate) fn add(&mut self, world: &World, record: &Record) {
         let file = &world.file;
@@ -104,6 +118,7 @@ impl Activity {
         self.chance.add(record);
         for step in record.steps() {
             let actor = &record.actors()[step.actor];
+            self.changes.add(&step.body);
             self.has_statements |=
                 matches!(step.body, StepBody::Statement(_) | StepBody::Command(_) | StepBody::Broker(_));
             let is_job = actor.kind == ActorKind::Worker && !matches!(step.body, StepBody::Fault(_));
@@ -195,12 +210,14 @@ impl Activity {
         let file = &world.file;
         let mut doubts = self.turned_away(file);
         let mut of_sessions = requests(file).filter(|((program, _), _)| program.is_some());
-        if let Some((_, request)) = of_sessions.find(|(place, _)| !self.turned_away.contains_key(place)) {
-            doubts.push(Reason::NeverSent { request: request.title() }.at(request.line));
+        if let Some(((Some(program), _), request)) =
+            of_sessions.find(|(place, _)| !self.turned_away.contains_key(place))
+        {
+            doubts.push(never_sent(request, file.programs[program].after_call.as_ref()));
         }
         doubts.extend(self.logout());
         doubts.extend(self.idle_workers(world));
-        doubts.extend(self.backlog.doubt(world));
+        doubts.extend(self.backlog.doubt(world, &self.changes));
         doubts.extend(self.chance.doubt(file));
         let reason = if !doubts.is_empty() {
             return doubts;

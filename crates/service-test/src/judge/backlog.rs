@@ -1,15 +1,17 @@
-//! Notices an outbox or a job table that runs fill, and that nothing takes up. Its poller may be too slow to have been seen.
+//! Notices an outbox or a job table that runs fill, and that nothing takes up.
+//!
+//! Its poller may be slower than the grace period, or run in a process that the test file does not name. No wait shows
+//! either of those, so this guesses from names. The guess can only turn `holds` into `undecided`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use crate::file::Invariant;
+use super::untested::Changes;
 use crate::report::doubt::{Doubt, Reason};
 use crate::run::record::Record;
 use crate::step::queues::is_library_table;
 use crate::step::rows::{RowChange, TableInfo};
 use crate::step::times;
-use crate::step::tokens::words;
 use crate::world::World;
 
 /// Parts of a table name that suggest a queue with a poller.
@@ -23,14 +25,6 @@ pub(super) struct Backlog {
     filled: BTreeMap<u32, Rc<TableInfo>>,
     /// The tables in which a row was updated or deleted.
     taken_up: BTreeSet<u32>,
-    /// The names of all tables that changed, without their databases and schemas.
-    changed: BTreeSet<String>,
-    has_calls: bool,
-}
-
-/// A table's name without its database and schema.
-fn short_name(table: &TableInfo) -> &str {
-    table.name.rsplit('.').next().unwrap_or_default()
 }
 
 /// Whether an inserted row seems to wait for a poller. An inbox row, inserted as processed, does not.
@@ -46,10 +40,8 @@ fn is_queued(RowChange { table, new, .. }: &RowChange) -> bool {
 
 impl Backlog {
     pub(super) fn add(&mut self, record: &Record) {
-        self.has_calls |= record.calls() > 0;
         for change in record.steps().iter().filter_map(|step| step.statement()).flat_map(|own| &own.changes) {
             let table = &change.table;
-            self.changed.insert(short_name(table).to_owned());
             if change.old.is_some() {
                 self.taken_up.insert(table.oid);
             } else if is_queued(change) && !is_library_table(table) {
@@ -69,29 +61,13 @@ impl Backlog {
     }
 
     /// Reports an invariant that is probably untested, because nothing consumed an outbox or job table.
-    pub(super) fn doubt(&self, world: &World) -> Option<Doubt> {
+    pub(super) fn doubt(&self, world: &World, changes: &Changes) -> Option<Doubt> {
         let table = self.table(world)?;
         world.file.invariants.iter().find_map(|invariant| {
-            let subject = self.unchanged_subject(world, invariant)?;
+            let subject = changes.first_unchanged(world, invariant)?.to_string();
             let reason =
                 Reason::QueueNotTakenUp { table: table.into(), invariant: invariant.name.clone(), subject };
             Some(reason.at(invariant.sql.line))
         })
-    }
-
-    /// Something that the invariant reads and that no run has changed, as the missing poller might have.
-    fn unchanged_subject(&self, world: &World, invariant: &Invariant) -> Option<String> {
-        let names: BTreeSet<_> = words(&invariant.sql.text).collect();
-        let has = |name: &&str| names.contains("interleave") && names.contains(*name);
-        let view = ["calls", "published"].into_iter().find(has);
-        if let Some(view) = view.filter(|_| !self.has_calls) {
-            return Some(format!("interleave.{view}"));
-        }
-        let tables = world.testbed.database.tables();
-        let is_unchanged = |name: &&str| names.contains(*name) && !self.changed.contains(*name);
-        let table = tables.all().iter().map(|table| short_name(table)).find(is_unchanged);
-        // An invariant may also read its tables through a view or a function.
-        let names_no_change = view.is_none() && !has(&"responses") && names.is_disjoint(&self.changed);
-        table.or(names_no_change.then_some("the rows")).map(str::to_owned)
     }
 }

@@ -64,6 +64,12 @@ pub(crate) enum Reason {
     NeverSent {
         request: String,
     },
+    /// A webhook with `after_call` was not sent.
+    CallNeverMade {
+        webhook: String,
+        path: String,
+        is_inferred: bool,
+    },
     LoggedOutByFault {
         status: Status,
     },
@@ -78,6 +84,11 @@ pub(crate) enum Reason {
         invariant: String,
         /// The data that the invariant reads and no run has changed.
         subject: String,
+    },
+    ChangedOnlyByTimer {
+        /// The table or list that the invariant reads.
+        source: String,
+        invariant: String,
     },
     NoStatement,
     NoEffect,
@@ -352,10 +363,15 @@ pub(crate) enum Reason {
     TooManySerialOrders,
     DependsOnMessageOrder,
     JobOrdersUnknown,
-    CallsNotCompared {
-        call: String,
+    /// A run had more calls or publishes than any serial order.
+    EffectsNotCompared {
+        /// What the run did, such as "called POST /charges".
+        effect: String,
+        /// The list in the schema `interleave` that shows the effect.
+        list: &'static str,
         count: usize,
         serial_count: usize,
+        has_fault: bool,
     },
     KeysNotCompared {
         key: String,

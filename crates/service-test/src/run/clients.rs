@@ -65,6 +65,14 @@ pub(crate) fn response_choice(state: &RunState, actor: ActorId) -> Option<Choice
     Some(choice)
 }
 
+/// Whether the actor is a webhook with `after_call`, and that call has not begun yet.
+fn awaits_call(state: &RunState, actor: ActorId) -> bool {
+    let file = &state.testbed.file;
+    let call =
+        file.sessions.get(actor).and_then(|session| file.programs[session.program].after_call.as_ref());
+    call.is_some_and(|call| !state.record.has_called(&call.path))
+}
+
 impl Clients {
     /// Creates each actor's session state. `clients` holds the initial cookies and variables.
     pub(super) fn new(state: &mut RunState, clients: Vec<Client>) -> Self {
@@ -90,7 +98,10 @@ impl Clients {
         let own = &self.sessions[actor];
         // Stop redelivering after two rejections if no request has succeeded in between.
         let is_hopeless = own.repeats > 1 && own.is_refused && own.accepted_before == self.accepted;
-        own.request < state.requests(actor).len() && !is_hopeless && own.waits_since.is_none()
+        own.request < state.requests(actor).len()
+            && !is_hopeless
+            && own.waits_since.is_none()
+            && !awaits_call(state, actor)
     }
 
     /// Whether some session is at work, or will send a request.

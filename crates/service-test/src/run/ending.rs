@@ -48,8 +48,10 @@ pub(super) async fn read(
         // A client that the outage has left unusable would break the next run too.
         testbed.restarts.request();
     }
-    let published = testbed.brokers.ask(|broker| broker.published().len());
-    record.note_calls(testbed.calls.borrow().len() + published.saturating_sub(cdc.repeated()));
+    let published: Vec<_> =
+        testbed.brokers.ask(|broker| broker.published().iter().map(|one| one.message.clone()).collect());
+    record.note_calls(testbed.calls.borrow().len() + published.len().saturating_sub(cdc.repeated()));
+    record.note_published(published);
     let reading = if record.breaks_an_invariant() { Reading::Tables } else { reading };
     if reading >= Reading::Changes {
         testbed.note_written();

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hash;
 use std::time::SystemTime;
 
+use fake_brokers::Draft;
 use serde_json::Value as Json;
 use sql_check::{Cause, Failure, InvariantResult, InvariantValue, Table};
 use typed_index_collections::{TiSlice, TiVec};
@@ -64,6 +65,7 @@ pub(crate) struct Record {
     /// The final contents of the changed tables, read only on request or after a violation.
     tables: Vec<Table>,
     calls: usize,
+    published: Vec<Draft>,
     output: Vec<Output>,
     secrets: Secrets,
     doubts: Doubts,
@@ -326,6 +328,10 @@ impl Record {
         self.calls = calls;
     }
 
+    pub(super) fn note_published(&mut self, published: Vec<Draft>) {
+        self.published = published;
+    }
+
     pub(super) fn note_unfinished_row(&mut self) {
         self.has_unfinished_row = true;
     }
@@ -442,6 +448,11 @@ impl Record {
     /// The number of calls and publishes.
     pub(crate) fn calls(&self) -> usize {
         self.calls
+    }
+
+    /// The messages that the processes have published.
+    pub(crate) fn published(&self) -> &[Draft] {
+        &self.published
     }
 
     pub(crate) fn output(&self) -> &[Output] {
@@ -607,6 +618,11 @@ impl Record {
     /// The other kinds of failure that may reach code which this run's outage did not.
     pub(crate) fn outage_trials(&self) -> &[OutageTrial] {
         &self.outage_trials
+    }
+
+    /// Whether a call to this path has begun, which a webhook with `after_call` waits for.
+    pub(crate) fn has_called(&self, path: &str) -> bool {
+        self.steps.iter().any(|step| step.body.calls(path))
     }
 
     pub(crate) fn has_outage(&self) -> bool {

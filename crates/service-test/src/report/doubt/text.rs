@@ -145,6 +145,16 @@ impl fmt::Display for Reason {
             Self::NeverSent { request } => {
                 write!(out, "{request} was never sent, because a capture before it found nothing")
             }
+            Self::CallNeverMade { webhook, path, is_inferred: false } => write!(
+                out,
+                "no run called {path}, so the webhook {webhook} was never sent. Check the path in after_call; a GET \
+                 does not count"
+            ),
+            Self::CallNeverMade { webhook, path, is_inferred: true } => write!(
+                out,
+                "no run called {path}, whose stub issues the id in the webhook {webhook}, so that webhook was never \
+                 sent. If it needs no call, add after_call = false to its [[message]]"
+            ),
             Self::LoggedOutByFault { status } => write!(
                 out,
                 "after a fault this request was answered with {status}, so its retry was not tested; if a restart ends \
@@ -165,6 +175,11 @@ impl fmt::Display for Reason {
                 "nothing took up the rows of {table}, and no run changed {subject}, which the invariant {invariant:?} reads. \
                  If a slow poller does, shorten its interval for the test; if another process does, add it as a [[worker]]; \
                  if nothing should, set settle_ms"
+            ),
+            Self::ChangedOnlyByTimer { source, invariant } => write!(
+                out,
+                "the invariant {invariant:?} was not tested. No run changed {source}, but a timer did so when the \
+                 processes ran freely. Shorten that timer to less than a second for the test, as with a variable in env"
             ),
             Self::NoStatement => write!(
                 out,
@@ -605,10 +620,11 @@ impl fmt::Display for Reason {
                 "the rows equal those of no serial order so far, but the search has yet to try every order of the jobs; \
                  try again when it has ended"
             ),
-            Self::CallsNotCompared { call, count, serial_count } => write!(
+            Self::EffectsNotCompared { effect, list, count, serial_count, has_fault } => write!(
                 out,
-                "a run without a fault made the call {call} more often than any serial order: {count} against \
-                 {serial_count}. Only you know whether that does harm, so write an invariant on interleave.calls"
+                "a run {} a fault {effect} more often than any serial order: {count} against {serial_count}. Only you \
+                 know whether that does harm, so write an invariant on interleave.{list}",
+                if *has_fault { "with" } else { "without" }
             ),
             Self::KeysNotCompared { key } => write!(
                 out,

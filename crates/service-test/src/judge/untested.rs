@@ -1,0 +1,135 @@
+//! Finds the invariants that no run could have broken, because no run changed what they read.
+//!
+//! Such an invariant may be right to stay true, as in "nothing is refunded". It may also be about the work of a
+//! timer that was too slow to fire during the search. `explore::slow_timers` tells the two apart.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::rc::Rc;
+
+use fake_brokers::Act;
+use sql_check::Failure;
+
+use crate::file::Invariant;
+use crate::step::StepBody;
+use crate::step::rows::TableInfo;
+use crate::step::tokens::words;
+use crate::world::World;
+
+/// Something that an invariant reads, and that the processes under test can change.
+#[derive(Debug, Clone)]
+pub(crate) enum Source {
+    Calls,
+    Published,
+    /// A table, or the partitions of one.
+    Table(Vec<Rc<TableInfo>>),
+}
+
+impl fmt::Display for Source {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Calls => out.write_str("interleave.calls"),
+            Self::Published => out.write_str("interleave.published"),
+            Self::Table(parts) => out.write_str(parts.first().map_or("a table", |table| &table.name)),
+        }
+    }
+}
+
+/// What some steps have changed.
+#[derive(Default)]
+pub(crate) struct Changes {
+    /// The oids of the tables that were written.
+    tables: BTreeSet<u32>,
+    has_call: bool,
+    has_publish: bool,
+}
+
+/// An invariant, and those of its sources that no run has changed.
+pub(crate) struct Untested {
+    pub invariant: Invariant,
+    /// Never empty.
+    pub sources: Vec<Source>,
+}
+
+impl Changes {
+    pub(crate) fn add(&mut self, step: &StepBody) {
+        match step {
+            StepBody::Statement(statement) => {
+                self.tables.extend(statement.changes.iter().map(|change| change.table.oid));
+            }
+            StepBody::Broker(step) => self.has_publish |= step.act == Act::Publish,
+            _ => self.has_call |= step.outside_call().is_some(),
+        }
+    }
+
+    pub(crate) fn include(&self, source: &Source) -> bool {
+        match source {
+            Source::Calls => self.has_call,
+            Source::Published => self.has_publish,
+            Source::Table(parts) => parts.iter().any(|table| self.tables.contains(&table.oid)),
+        }
+    }
+
+    /// The first source of an invariant that these changes leave alone.
+    pub(super) fn first_unchanged(&self, world: &World, invariant: &Invariant) -> Option<Source> {
+        sources_of(world, invariant).into_iter().find(|source| !self.include(source))
+    }
+
+    /// The invariants that read only what has not changed, or that read a list or a table which has stayed empty.
+    ///
+    /// An unchanged table with rows is normal beside one that changes: it holds prices or limits.
+    pub(crate) async fn untested(&self, world: &mut World) -> Result<Vec<Untested>, Failure> {
+        let mut untested = Vec::new();
+        for invariant in world.file.invariants.clone() {
+            let all = sources_of(world, &invariant);
+            let reads_a_change =
+                reads_list(&invariant, "responses") || all.iter().any(|source| self.include(source));
+            let mut sources = Vec::new();
+            for source in all.into_iter().filter(|source| !self.include(source)) {
+                if !reads_a_change || is_empty(world, &source).await? {
+                    sources.push(source);
+                }
+            }
+            if !sources.is_empty() {
+                untested.push(Untested { invariant, sources });
+            }
+        }
+        Ok(untested)
+    }
+}
+
+/// Whether an invariant reads one of the lists in the schema `interleave`, such as `calls`.
+fn reads_list(invariant: &Invariant, list: &str) -> bool {
+    let words: Vec<_> = words(&invariant.sql.text).collect();
+    words.windows(2).any(|pair| pair == ["interleave", list])
+}
+
+/// The lists and tables that an invariant reads, also through views and functions.
+fn sources_of(world: &World, invariant: &Invariant) -> Vec<Source> {
+    let mut sources = Vec::new();
+    if reads_list(invariant, "calls") {
+        sources.push(Source::Calls);
+    }
+    if reads_list(invariant, "published") {
+        sources.push(Source::Published);
+    }
+    let tables = world.testbed.database.tables();
+    for oids in world.testbed.analysis.known_tables_read(invariant.database, &invariant.sql.text) {
+        let parts: Vec<_> = tables.all().iter().filter(|table| oids.contains(&table.oid)).cloned().collect();
+        if !parts.is_empty() {
+            sources.push(Source::Table(parts));
+        }
+    }
+    sources
+}
+
+/// Whether a source that no run has changed has no rows.
+async fn is_empty(world: &mut World, source: &Source) -> Result<bool, Failure> {
+    let Source::Table(parts) = source else { return Ok(true) };
+    for table in parts {
+        if !world.testbed.database.rows_of(table).await?.rows.is_empty() {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
