@@ -53,7 +53,7 @@ pub struct ClassFile {
     path: PathBuf,
     /// The class of the last start, until it is restored.
     earlier: Mutex<Option<SavedClass>>,
-    /// Where the class of the last start is, if this start has ended it.
+    /// Where the class of the last start is, if this start has ended it and it had guests.
     pub(crate) archived: Option<PathBuf>,
     written: watch::Sender<Written>,
 }
@@ -114,7 +114,7 @@ impl ClassFile {
         }
     }
 
-    /// Copies the class to the archive.
+    /// Copies the class to the archive, if it has guests.
     pub(super) async fn archive(&self) -> Result<(), String> {
         let path = self.path.clone();
         spawn_blocking(move || archive::keep(&path).map(drop)).await.map_err(|error| error.to_string())?
@@ -188,12 +188,15 @@ fn read_bytes(path: &Path) -> io::Result<Option<Vec<u8>>> {
 }
 
 fn read(path: &Path) -> Result<Option<SavedClass>, Box<dyn std::error::Error>> {
-    let Some(json) = read_bytes(path)? else { return Ok(None) };
-    let Header { version } = serde_json::from_slice(&json)?;
+    read_bytes(path)?.as_deref().map(parse).transpose()
+}
+
+fn parse(json: &[u8]) -> Result<SavedClass, Box<dyn std::error::Error>> {
+    let Header { version } = serde_json::from_slice(json)?;
     if version > VERSION {
         return Err("a newer Interleave wrote it".into());
     }
-    Ok(Some(serde_json::from_slice(&json)?))
+    Ok(serde_json::from_slice(json)?)
 }
 
 /// Replaces a file in one step, so that a failure leaves the last good one. Only its owner can read it.

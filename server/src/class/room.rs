@@ -81,7 +81,7 @@ async fn room(
         {talk::restart_button(&state).map(|button| view! { <details><summary>"Start the talk again"</summary>{button}</details> })}
         <details>
             <summary>"Start a new class"</summary>
-            <p>"The last five classes stay in the data folder, as "<code>"class-DATE.json"</code>"."</p>
+            <p>"A class that has guests stays in the data folder, as "<code>"class-DATE.json"</code>"."</p>
             <form method="post" action="/room/new">
                 <button class="button" data-testid="room-new-class">"Forget all guests, and change the join code"</button>
             </form>

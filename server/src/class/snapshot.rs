@@ -56,6 +56,10 @@ impl SavedClass {
         }
     }
 
+    pub(super) fn has_guests(&self) -> bool {
+        self.room.has_guests()
+    }
+
     pub(super) fn has_valid_keys(&self) -> bool {
         self.keys.as_ref().is_some_and(Keys::are_valid)
     }

@@ -71,6 +71,7 @@ async fn class_of_each_release_keeps_its_code() {
         include_str!("../stored/bfc03a96/class.json"),
         include_str!("../stored/92b10db9/class.json"),
         include_str!("../stored/87188e5f/class.json"),
+        include_str!("../stored/2b9d4b35/class.json"),
     ] {
         let data = Folder::new();
         data.file(FILE, text);
@@ -179,6 +180,27 @@ async fn new_class_has_another_code_and_no_guests() {
     codes.push(Workshop::without_postgres(&data, &[]).await.code.clone());
     codes.dedup();
     assert_eq!(codes.len(), 4, "{codes:?}");
+}
+
+#[tokio::test]
+async fn archive_keeps_every_class_with_guests_and_no_other() {
+    const EARLIER: usize = 6;
+    let data = Folder::new();
+    for day in 1..=EARLIER {
+        data.file(&format!("class-2020-01-0{day}.json"), "an earlier class");
+    }
+    for (class, added) in [
+        (include_str!("../stored/2b9d4b35/class.json"), 0),
+        (include_str!("class-1.json"), 1),
+        // A class that cannot be read may have guests.
+        ("{\"version\": 2}", 2),
+    ] {
+        data.file(FILE, class);
+        Workshop::without_postgres(&data, &["--new-class"]).await.stop().await;
+        let names = fs::read_dir(&data.0).unwrap().map(|entry| entry.unwrap().file_name());
+        let archived = names.filter(|name| name.to_string_lossy().starts_with("class-"));
+        assert_eq!(archived.count(), EARLIER + added, "{class}");
+    }
 }
 
 #[tokio::test]

@@ -36,6 +36,12 @@ struct SavedWork {
     is_solved: bool,
 }
 
+impl SavedRoom {
+    pub(crate) fn has_guests(&self) -> bool {
+        !self.guests.is_empty()
+    }
+}
+
 impl SavedGuest {
     fn of(guest: &Guest) -> Self {
         let work = |(page, work): (&String, &Work)| {
