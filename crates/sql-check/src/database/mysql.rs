@@ -2,6 +2,7 @@
 
 mod connection;
 mod named_locks;
+mod scope;
 mod snapshot;
 mod stored_code;
 
@@ -119,15 +120,19 @@ impl Scratch {
         self.options.get_username() == self.name
     }
 
-    /// Refuses the first statement that names another database of the server. That is for the login of `--engine`,
-    /// which no privilege stops.
+    /// Refuses the first statement that names another database, or may change the server itself. That is for the login
+    /// of `--engine`, which no privilege stops.
     pub(crate) async fn confine(
         &mut self,
         statements: impl IntoIterator<Item = &Statement>,
     ) -> Result<(), Failure> {
         let mut others = self.admin.query("show databases").await?.concat();
         others.retain(|other| *other != self.name && other != "information_schema");
-        statements.into_iter().try_for_each(|statement| Ok(refuse_database(statement, &others)?))
+        for statement in statements {
+            refuse_database(statement, &others)?;
+            scope::check(statement)?;
+        }
+        Ok(())
     }
 
     pub(crate) async fn connect(&mut self, session: Option<usize>) -> Result<Connection, Failure> {

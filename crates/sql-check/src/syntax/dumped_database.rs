@@ -6,6 +6,9 @@ use super::tokens::{Class, Token, tokenize};
 use crate::failure::{Place, clip};
 use crate::{Database, ScriptError};
 
+/// A dump of MariaDB begins with a comment for the client, under a version that no server has.
+const NO_SERVER_VERSION: &str = "999999";
+
 /// The database that a MySQL setup has created.
 #[derive(Default)]
 pub(crate) struct DumpedDatabase(Option<String>);
@@ -53,7 +56,7 @@ impl DumpedDatabase {
 /// Fails if a statement enters one of these databases, or names it or an object in it.
 pub(crate) fn refuse_database(statement: &Statement, names: &[String]) -> Result<(), ScriptError> {
     const BEFORE_OBJECT: &str = "from join straight_join into update ignore insert replace table tables truncate \
-        exists references view trigger procedure function event call like";
+        exists references view trigger procedure function event call like to rename";
     if names.is_empty() {
         return Ok(());
     }
@@ -68,8 +71,9 @@ pub(crate) fn refuse_database(statement: &Statement, names: &[String]) -> Result
         // A table may have a database's name, and then `shop.id` is a column.
         let is_object =
             before.next().is_some_and(|word| BEFORE_OBJECT.split_whitespace().any(|one| word.is(one)));
-        let has_no_such_table = !(0..tokens.len())
-            .any(|other| tokens[other].text == tokens[index].text && !is_at(other + 1, "."));
+        let is_unqualified = |other: usize| !(is_at(other + 1, ".") || other > 0 && is_at(other - 1, "."));
+        let has_no_such_table =
+            !(0..tokens.len()).any(|other| tokens[other].text == tokens[index].text && is_unqualified(other));
         is_object || has_no_such_table || is_at(index + 3, ".") || is_at(index + 3, "(")
     };
     let is_named =
@@ -93,6 +97,9 @@ pub(crate) fn executed_tokens(statement: &Statement) -> Vec<Token> {
         let comment = statement.sql.get(token.range.start - origin..token.range.end - origin);
         let sql =
             comment.and_then(|comment| comment.split_once('!')?.1.strip_suffix("*/")).unwrap_or_default();
+        if sql.starts_with(NO_SERVER_VERSION) {
+            return Vec::new();
+        }
         let sql = sql.trim_start_matches(|letter: char| letter.is_ascii_digit());
         tokenize(sql, Place::START, Database::Mysql).unwrap_or_default()
     };
