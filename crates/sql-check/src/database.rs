@@ -89,6 +89,8 @@ pub(crate) struct Answer {
     pub row_count: u64,
     pub error: Option<SqlError>,
     pub bytes: usize,
+    /// On SQLite: a foreign key refused or cascaded, and the script has not switched foreign keys on or off.
+    pub has_unchosen_foreign_key: bool,
 }
 
 impl Answer {

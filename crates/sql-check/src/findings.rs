@@ -17,6 +17,7 @@ use self::judge::{DEADLOCK_INVARIANT, Judge, Judged};
 pub(crate) use self::observed::{Finished, Observed, Wanted, statement_of};
 use super::failure::clip;
 use super::harness::Harness;
+use super::run::defaults::Defaults;
 use super::{
     ERROR_INVARIANT, Ending, ErrorCount, Failure, Interleaving, Options, Played, ScriptError, Verdict,
 };
@@ -52,6 +53,7 @@ pub(crate) struct Findings {
     /// By invariant: whether it has been true, before the sessions or after a run.
     has_been_true: Vec<bool>,
     activity: Activity,
+    defaults: Defaults,
     /// Each with its line and column.
     doubts: BTreeSet<(usize, usize, String)>,
     incomplete: Option<String>,
@@ -76,6 +78,7 @@ impl Findings {
             failed: None,
             found_at: None,
             activity: Activity::default(),
+            defaults: Defaults::default(),
             doubts: BTreeSet::new(),
             incomplete: None,
             has_unjudged: false,
@@ -160,6 +163,7 @@ impl Findings {
         }
         self.had_several_waiters |= judged.run.had_several_waiters;
         self.activity.add(harness, &judged.run);
+        self.defaults.add(judged.run.defaults);
         self.count_errors(&judged.run);
         let rank = |findings: &Self, judged: &Judged| (!findings.proves(&judged.ending), judged.run.length());
         let is_better = self.shortest.as_ref().is_none_or(|kept| rank(self, &judged) < rank(self, kept));

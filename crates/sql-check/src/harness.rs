@@ -48,6 +48,8 @@ pub(crate) struct Harness<'a> {
     pub keeps_state: bool,
     /// The databases of other jobs that could not be dropped, a sentence each.
     pub warnings: Vec<String>,
+    /// The first statement of the setup in which a foreign key of SQLite acted, although the script has not chosen that.
+    pub unchosen_foreign_key: Option<Place>,
     row_security_doubt: Option<ScriptError>,
     /// Runs the setup, under the script's login.
     builder: Option<Connection>,
@@ -131,6 +133,7 @@ impl<'a> Harness<'a> {
             delays_locks: false,
             keeps_state: reset::keeps_state(script),
             warnings: Vec::new(),
+            unchosen_foreign_key: None,
             row_security_doubt: None,
             builder: None,
             keeper: None,
@@ -171,11 +174,16 @@ impl<'a> Harness<'a> {
             }
             Scratch::Sqlite(scratch) => {
                 scratch.takes_quoted_strings = script.is_stored;
+                // Without a foreign key there is nothing to watch.
+                let has_foreign_key =
+                    script.setup.iter().chain(script.statements()).any(|one| one.has("references"));
+                scratch.foreign_keys = if has_foreign_key { None } else { Some(true) };
                 scratch.guard(&Words::of([&*script.text]), self.options.untrusted)?
             }
             Scratch::Mysql(scratch) if !scratch.has_own_login() => {
                 let invariants = script.invariants.iter().map(|invariant| &invariant.query);
-                scratch.confine(script.setup.iter().chain(script.statements()).chain(invariants)).await?;
+                let statements = script.setup.iter().chain(&script.teardown).chain(script.statements());
+                scratch.confine(statements.chain(invariants)).await?;
             }
             Scratch::Mysql(_) => {}
         }

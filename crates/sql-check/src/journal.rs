@@ -24,6 +24,8 @@ pub struct Journal {
     pub database: Database,
     /// The server's name and version.
     pub server: String,
+    /// Whether the sessions began with SQLite's foreign keys off.
+    pub foreign_keys_off: bool,
     /// The names of the sessions.
     pub sessions: Vec<String>,
     /// The session of each step; empty for a run without the scheduler.
@@ -49,6 +51,8 @@ enum Line {
         /// The choices that also name the victim of a deadlock, each after the index of its step.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         victims: Vec<(usize, usize)>,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        foreign_keys_off: bool,
     },
     Step(Step),
     Ending(Ending),
@@ -84,6 +88,7 @@ impl Journal {
             server: self.server.clone(),
             scheduled: self.choices.len() == self.steps.len(),
             script: self.script.clone(),
+            foreign_keys_off: self.foreign_keys_off,
             victims: self
                 .choices
                 .iter()
@@ -112,7 +117,7 @@ impl Journal {
                 header["version"]
             ));
         }
-        let Line::Script { format, database, server, scheduled, script, victims, .. } =
+        let Line::Script { format, database, server, scheduled, script, victims, foreign_keys_off, .. } =
             serde_json::from_value(header).map_err(|error| format!("line 1: {error}"))?
         else {
             return Err("line 1: the header is missing".into());
@@ -125,6 +130,7 @@ impl Journal {
             format,
             database,
             server,
+            foreign_keys_off,
             sessions,
             choices,
             steps,
@@ -197,7 +203,7 @@ impl Journal {
         if self.choices.len() != self.steps.len() {
             return Err(Failure::Choice("The run had no scheduler, so it cannot be replayed; `interleave judge` takes such a journal.".into()));
         }
-        let script = Script::parse_stored(&self.script, self.format, Some(self.database))?;
+        let script = Script::of_journal(self)?;
         let journal = self.clone();
         let again = worker::run(options, async move |options| {
             Harness::with(&script, &options, async |harness| search::given::replay(harness, &journal).await)

@@ -1,6 +1,7 @@
 //! One run of a script's sessions, a step at a time.
 
 mod answers;
+pub(crate) mod defaults;
 mod guards;
 mod overtaking;
 mod row_count;
@@ -51,6 +52,7 @@ pub(crate) struct Run<'h, 'a> {
     pub had_several_waiters: bool,
     /// In the last step, a waiter was served before one that had come earlier.
     pub was_overtaken: bool,
+    pub defaults: defaults::Defaults,
     mode: Mode,
     waits_changed: Instant,
     deadlock: victims::Deadlock,
@@ -75,6 +77,7 @@ impl<'h, 'a> Run<'h, 'a> {
             waits: Waits::new(),
             had_several_waiters: false,
             was_overtaken: false,
+            defaults: defaults::Defaults::default(),
             mode,
             waits_changed: Instant::now(),
             deadlock: victims::Deadlock::default(),
@@ -92,6 +95,7 @@ impl<'h, 'a> Run<'h, 'a> {
             harness: _,
             mode: _,
             was_overtaken: _,
+            defaults: _,
             sessions,
             steps,
             choices,
@@ -174,6 +178,7 @@ impl<'h, 'a> Run<'h, 'a> {
     async fn take_step(&mut self, session: usize) -> Result<(), Failure> {
         self.start(session)?;
         self.settle().await?;
+        self.note_write_lock_waits();
         // Only the server's own lock timeout can end such a wait.
         while self.mode == Mode::Scheduled && self.movable().is_empty() && !self.waits.is_empty() {
             self.await_answer().await?;

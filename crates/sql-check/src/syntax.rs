@@ -27,7 +27,7 @@ use serde::{Deserialize, Serialize};
 
 use super::failure::Place;
 use super::limits::{FILE_BYTES_MAX, SCRIPT_BYTES_MAX};
-use super::{Database, ScriptError};
+use super::{Database, Journal, ScriptError};
 use assumptions::Assumption;
 use program::Program;
 use statement::Statement;
@@ -82,6 +82,8 @@ pub(crate) struct Parts {
     pub text: String,
     pub format: Format,
     pub database: Database,
+    /// The script runs on SQLite only because nothing names a database.
+    pub has_default_database: bool,
     pub setup: Vec<Statement>,
     /// Only a spec has one. It drops what lives outside the scratch database, such as roles.
     pub teardown: Option<Statement>,
@@ -97,6 +99,8 @@ pub(crate) struct Parts {
     pub skipped_privilege: Option<Place>,
     /// Whether the script comes from a journal, and so runs as it did when that was written.
     pub is_stored: bool,
+    /// Its journal says that the sessions began with foreign keys on, whatever the setup has left.
+    pub starts_with_foreign_keys: bool,
     /// The included files, which are part of `text`.
     files: Vec<includes::File>,
 }
@@ -185,6 +189,15 @@ impl Script {
         Ok(Self(Arc::new(parts)))
     }
 
+    /// Parses the script of a journal, which says whether the sessions began with SQLite's foreign keys off.
+    pub(crate) fn of_journal(journal: &Journal) -> Result<Self, ScriptError> {
+        let mut script = Self::parse_stored(&journal.script, journal.format, Some(journal.database))?;
+        if let Some(parts) = Arc::get_mut(&mut script.0) {
+            parts.starts_with_foreign_keys = !journal.foreign_keys_off;
+        }
+        Ok(script)
+    }
+
     /// The database that it runs on.
     pub fn database(&self) -> Database {
         self.0.database
@@ -217,6 +230,7 @@ impl Parts {
             text: String::new(),
             format,
             database,
+            has_default_database: false,
             setup: Vec::new(),
             teardown: None,
             programs: Vec::new(),
@@ -227,6 +241,7 @@ impl Parts {
             external_tables: Vec::new(),
             skipped_privilege: None,
             is_stored: false,
+            starts_with_foreign_keys: false,
             files: Vec::new(),
         }
     }

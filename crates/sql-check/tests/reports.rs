@@ -33,7 +33,9 @@ fn options() -> Options {
 
 async fn check_text(text: &str, options: &Options, jobs: usize, fail_on_error: bool) -> Checked {
     let options = Options { jobs, fail_on_error, ..options.clone() };
-    let checked = sql_check::check(&Script::parse(text, None).unwrap(), &options, |_| ()).await;
+    // The script's own database, or else SQLite by choice and not by default.
+    let database = Script::parse(text, None).unwrap().database();
+    let checked = sql_check::check(&Script::parse(text, Some(database)).unwrap(), &options, |_| ()).await;
     checked.unwrap_or_else(|failure| panic!("{failure}\n{text}"))
 }
 

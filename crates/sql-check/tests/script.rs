@@ -7,6 +7,8 @@ mod bad_input;
 mod fidelity;
 #[path = "script/files.rs"]
 mod files;
+#[path = "script/foreign_keys.rs"]
+mod foreign_keys;
 #[path = "script/growth.rs"]
 mod growth;
 #[path = "script/invariants.rs"]

@@ -136,6 +136,10 @@ impl Exercise {
         }
         script.line(self.setup.line, "-- @setup");
         script.lines(self.setup.sql_line, &self.setup.sql);
+        // An exercise has the same rules on both databases, and PostgreSQL always enforces foreign keys.
+        if self.about.database == Database::Sqlite {
+            script.line(self.setup.line, "pragma foreign_keys = on;");
+        }
         script.lines(state.rows.sql_line, &draws.fill(&state.rows.sql));
         let first_request = state.requests.first().map_or(state.rows.line, |request| request.line);
         script.line(first_request, &draws.fill(&state.request_table()));

@@ -4,6 +4,7 @@
 //! tried again when a transaction ends.
 
 mod folder;
+mod foreign_keys;
 mod guard;
 mod snapshot;
 
@@ -27,6 +28,7 @@ use crate::limits::{RESULT_BYTES_MAX, SQLITE_BYTES_MAX, SQLITE_HEAP_BYTES_MAX, T
 use crate::value::{Value, identifier};
 use crate::{Failure, Options};
 use folder::Folder;
+use foreign_keys::Watch;
 use guard::Guard;
 use parking_lot::{Mutex, MutexGuard};
 use snapshot::Writes;
@@ -78,6 +80,8 @@ struct Lock {
 pub(crate) struct Scratch {
     /// Whether SQLite may take an unknown `"name"` for a string, as it does by default. That hides a misspelt column.
     pub takes_quoted_strings: bool,
+    /// Whether new connections enforce foreign keys. If nothing has chosen, they do, and each answer says if one acted.
+    pub foreign_keys: Option<bool>,
     folder: Folder,
     lock: Rc<Lock>,
     writes: Arc<Mutex<Writes>>,
@@ -97,6 +101,7 @@ impl Scratch {
         })?;
         Ok(Self {
             takes_quoted_strings: false,
+            foreign_keys: None,
             folder,
             lock: Rc::default(),
             writes: Arc::default(),
@@ -134,8 +139,11 @@ impl Scratch {
 
     pub(crate) fn connect(&self, session: Option<usize>) -> Result<Connection, Failure> {
         let started = Arc::new(Mutex::new(Instant::now()));
+        let foreign_keys = Arc::new(Watch::new(self.foreign_keys.is_some()));
+        let inner = self.open(Arc::clone(&started), Arc::clone(&foreign_keys)).map_err(unusable)?;
         Ok(Connection {
-            inner: Arc::new(Mutex::new(self.open(Arc::clone(&started)).map_err(unusable)?)),
+            inner: Arc::new(Mutex::new(inner)),
+            foreign_keys,
             session,
             in_transaction: false,
             lock: Rc::clone(&self.lock),
@@ -148,16 +156,22 @@ impl Scratch {
         })
     }
 
-    fn open(&self, started: Arc<Mutex<Instant>>) -> rusqlite::Result<rusqlite::Connection> {
+    fn open(
+        &self,
+        started: Arc<Mutex<Instant>>,
+        foreign_keys: Arc<Watch>,
+    ) -> rusqlite::Result<rusqlite::Connection> {
         let mut connection = rusqlite::Connection::open(self.folder.path.join("scratch.db"))?;
         let pages = SQLITE_BYTES_MAX / PAGE_BYTES;
+        let is_enforced = self.foreign_keys.unwrap_or(true);
         connection.execute_batch(&format!(
             "pragma synchronous = off; pragma page_size = {PAGE_BYTES}; pragma journal_mode = wal;
-             pragma foreign_keys = on; pragma max_page_count = {pages}; pragma temp.max_page_count = {pages};"
+             pragma foreign_keys = {is_enforced}; pragma max_page_count = {pages}; pragma temp.max_page_count = {pages};"
         ))?;
         connection.set_prepared_statement_cache_capacity(64);
         connection.set_db_config(DbConfig::SQLITE_DBCONFIG_DEFENSIVE, true)?;
         connection.set_db_config(DbConfig::SQLITE_DBCONFIG_DQS_DML, self.takes_quoted_strings)?;
+        connection.set_db_config(DbConfig::SQLITE_DBCONFIG_DQS_DDL, self.takes_quoted_strings)?;
         for (limit, value) in
             LIMITS.into_iter().chain([(Limit::SQLITE_LIMIT_LENGTH, self.value_bytes_max as i32)])
         {
@@ -173,6 +187,7 @@ impl Scratch {
         let writes = Arc::clone(&self.writes);
         connection.authorizer(Some(move |context: AuthContext<'_>| {
             writes.lock().record(&context);
+            foreign_keys.record(&context);
             authorize(context)
         }))?;
         Ok(connection)
@@ -218,6 +233,7 @@ fn authorize(context: AuthContext<'_>) -> Authorization {
 pub(crate) struct Connection {
     /// A thread that was left behind keeps it locked.
     inner: Arc<Mutex<rusqlite::Connection>>,
+    foreign_keys: Arc<Watch>,
     session: Option<usize>,
     in_transaction: bool,
     lock: Rc<Lock>,
@@ -232,6 +248,14 @@ pub(crate) struct Connection {
 impl Connection {
     pub(crate) fn in_transaction(&self) -> bool {
         self.in_transaction
+    }
+
+    /// Whether foreign keys are on, if the script has switched them on or off for this connection.
+    pub(crate) async fn chosen_foreign_keys(&mut self) -> Result<Option<bool>, Failure> {
+        if !self.foreign_keys.is_chosen() {
+            return Ok(None);
+        }
+        Ok(Some(self.query("pragma foreign_keys").await?.concat() == ["1"]))
     }
 
     fn writes(&self) -> MutexGuard<'_, Writes> {
@@ -280,19 +304,22 @@ impl Connection {
     pub(crate) async fn execute(&mut self, sql: &str, keep: Keep) -> Result<Answer, Failure> {
         loop {
             let owned = sql.to_owned();
+            let foreign_keys = Arc::clone(&self.foreign_keys);
             let attempted = self.with(move |inner| {
                 WOULD_WAIT.set(false);
-                (attempt(inner, &owned, keep), WOULD_WAIT.get(), !inner.is_autocommit())
+                let observed = foreign_keys.observe(inner, &owned, || attempt(inner, &owned, keep));
+                (observed, WOULD_WAIT.get(), !inner.is_autocommit())
             });
             if self.cancel.is_cancelled() {
                 return Err(Failure::Cancelled);
             }
-            let Some((result, would_wait, in_transaction)) = attempted else {
+            let Some(((result, has_foreign_key_acted), would_wait, in_transaction)) = attempted else {
                 return Ok(Answer::failed(SqlError::timeout(self.timeout)));
             };
             self.in_transaction = in_transaction;
-            let (answer, writes) =
+            let (mut answer, writes) =
                 result.unwrap_or_else(|error| (Answer::failed(self.explain(sql, &error)), false));
+            answer.has_unchosen_foreign_key = has_foreign_key_acted;
             // A write to a temporary table takes no lock, but looks the same here. Only the blocker's name can be wrong then.
             if writes && in_transaction {
                 self.lock.holder.set(self.lock.holder.get().or(self.session));

@@ -2,6 +2,7 @@
 
 use super::{DEADLOCKS, lock_order, values};
 use crate::harness::Harness;
+use crate::run::defaults::Defaults;
 use crate::run::{Run, session_of};
 use crate::session::{Session, Unit};
 use crate::syntax::Parts;
@@ -48,6 +49,7 @@ pub(crate) struct Finished {
     pub errors: Vec<StepError>,
     pub uncaught: Vec<Uncaught>,
     pub had_several_waiters: bool,
+    pub defaults: Defaults,
     /// The sessions that have committed a change.
     pub writers: Vec<usize>,
     /// A line of the second unit of a session, if one ran several.
@@ -64,7 +66,7 @@ impl Finished {
         let writers = run.sessions.iter().filter(|session| session.has_committed_change);
         let writers = writers.map(|session| session.index).collect();
         let second_unit = run.sessions.iter().find_map(Session::second_unit_line);
-        let Run { harness, steps, mut choices, units, errors, had_several_waiters, .. } = run;
+        let Run { harness, steps, mut choices, units, errors, had_several_waiters, defaults, .. } = run;
         let is_late = |step: &Step| {
             harness.delays_locks
                 && step.waits_for.is_some()
@@ -84,6 +86,7 @@ impl Finished {
             errors,
             uncaught,
             had_several_waiters,
+            defaults,
             writers,
             second_unit,
             late_lock,

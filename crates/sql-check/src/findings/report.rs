@@ -3,6 +3,7 @@
 use super::Findings;
 use super::judge::Judged;
 use crate::harness::Harness;
+use crate::run::defaults::Defaults;
 use crate::{Cause, Checked, ErrorExample, Journal, Report, ScriptError, Unfinished, Verdict};
 
 impl Findings {
@@ -13,6 +14,7 @@ impl Findings {
         preemptions_covered: Option<usize>,
     ) -> Checked {
         self.add_doubts(harness.doubts());
+        self.add_doubts(self.doubts_about_defaults(harness));
         let mut doubts: Vec<ScriptError> = self
             .doubts
             .iter()
@@ -81,11 +83,22 @@ impl Findings {
         Checked { report, journal }
     }
 
+    /// A counterexample can happen whatever the other runs did, and also without SQLite's write lock.
+    fn doubts_about_defaults(&self, harness: &Harness<'_>) -> Vec<ScriptError> {
+        let mut defaults = match &self.shortest {
+            Some(shortest) => Defaults { write_lock: None, ..shortest.run.defaults },
+            None => self.defaults,
+        };
+        defaults.foreign_key = harness.unchosen_foreign_key.or(defaults.foreign_key);
+        defaults.doubts().map(|doubt| harness.script.locate(doubt)).collect()
+    }
+
     fn journal(&self, harness: &Harness<'_>) -> Option<Journal> {
         let Judged { run, ending, .. } = self.shortest.as_ref().or(self.first.as_ref())?;
         Some(Journal {
             script: harness.script.text.clone(),
             format: harness.script.format,
+            foreign_keys_off: harness.has_foreign_keys_off(),
             database: harness.script.database,
             server: harness.scheduler.scratch.version(),
             sessions: harness.script.sessions.iter().map(|session| session.name.clone()).collect(),

@@ -46,6 +46,7 @@ impl<'a> Harness<'a> {
             is_closed(opened)?;
         }
         self.keep_search_path().await?;
+        self.keep_foreign_keys().await?;
         self.keeper = Some(self.scheduler.scratch.connect_keeper().await?);
         self.hand_over().await?;
         self.read_catalog().await?;
@@ -96,7 +97,11 @@ impl<'a> Harness<'a> {
     ) -> Result<Option<&'a Statement>, Failure> {
         for statement in statements {
             let hints = Hints::of(statement, Keep::Nothing);
-            let mut error = execute(&mut self.builder, self.options, &statement.sql, hints).await?.error;
+            let answer = execute(&mut self.builder, self.options, &statement.sql, hints).await?;
+            if answer.has_unchosen_foreign_key {
+                self.unchosen_foreign_key.get_or_insert(statement.place);
+            }
+            let mut error = answer.error;
             if let Some(sql) = error
                 .as_ref()
                 .and_then(|error| for_user_triggers(statement, error))
@@ -151,6 +156,22 @@ impl<'a> Harness<'a> {
         Ok(())
     }
 
+    /// Gives later connections the `PRAGMA foreign_keys` that the setup has left.
+    async fn keep_foreign_keys(&mut self) -> Result<(), Failure> {
+        if let (Scratch::Sqlite(scratch), Some(Connection::Sqlite(builder))) =
+            (&mut self.scheduler.scratch, &mut self.builder)
+            && !self.script.starts_with_foreign_keys
+        {
+            scratch.foreign_keys = builder.chosen_foreign_keys().await?;
+        }
+        Ok(())
+    }
+
+    /// Whether the setup has switched SQLite's foreign keys off for the sessions.
+    pub(crate) fn has_foreign_keys_off(&self) -> bool {
+        matches!(&self.scheduler.scratch, Scratch::Sqlite(scratch) if scratch.foreign_keys == Some(false))
+    }
+
     /// Sentences for the report.
     pub(crate) fn notes(&self) -> Vec<String> {
         let is_lost = |statement: &&Statement| {
@@ -166,7 +187,15 @@ impl<'a> Harness<'a> {
                 "The setting on line {line} applies only to the setup. If the sessions need it, put it into each of them."
             )
         };
-        lines.iter().take(3).map(note).collect()
+        let mut notes: Vec<String> = lines.iter().take(3).map(note).collect();
+        // The output of `.dump` begins with that pragma, so the user may not know of it.
+        if self.has_foreign_keys_off() {
+            notes.push(
+                "Foreign keys are off in the sessions, because the setup leaves PRAGMA foreign_keys off."
+                    .into(),
+            );
+        }
+        notes
     }
 
     /// The statements of the sessions and the invariants.

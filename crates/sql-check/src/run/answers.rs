@@ -15,6 +15,7 @@ impl<'a> Run<'_, 'a> {
         let last = self.steps.len() - 1;
         let Some(number) = self.sessions[index].running.take() else { return Ok(()) };
         self.check(index, number, answer)?;
+        self.note_defaults_in(index, answer);
         if let Next::Statement(statement) = self.sessions[index].next {
             self.harness.count_answer(statement, answer);
         }

@@ -21,7 +21,9 @@ use crate::{Database, ScriptError};
 const SESSION_FORM: &str = "write -- @session NAME [xN] [retry N]";
 
 pub(super) fn parse(text: String, chosen: Option<Database>, source: Source) -> Result<Parts, ScriptError> {
-    let (database, files) = (chosen.or_else(|| declared(&text)).unwrap_or_default(), includes::files(&text));
+    let named = chosen.or_else(|| declared(&text));
+    let database = named.unwrap_or_default();
+    let files = includes::files(&text);
     let is_boundary = |line: &str| line.starts_with("-- @file ") || directives::of(line).is_some();
     let prepared = dump::prepare(&text, database, is_boundary);
     if source != Source::Stored {
@@ -29,7 +31,11 @@ pub(super) fn parse(text: String, chosen: Option<Database>, source: Source) -> R
     }
     let prepared = with_plain_spaces(&prepared, Place::START, database)
         .map_err(|error| includes::locate(&files, error))?;
-    let parts = Parts { is_stored: source == Source::Stored, ..Parts::new(Format::Sql, database) };
+    let parts = Parts {
+        has_default_database: named.is_none(),
+        is_stored: source == Source::Stored,
+        ..Parts::new(Format::Sql, database)
+    };
     let mut parser = Parser { text: &prepared, parts, ..Parser::default() };
     let tokens = tokenize_script(&prepared, database)
         .and_then(|tokens| includes::splice(&prepared, tokens, &files, source.included_bytes_max()));

@@ -4,8 +4,7 @@ use sql_check::{Database, Failure, Format, Script, ScriptError, Verdict};
 
 use crate::{check, options};
 
-const SESSIONS: &str =
-    "-- @session a x2\nupdate t set n = n + 1;\n-- @invariant counted\nselect min(n) = 2 from t;\n";
+const SESSIONS: &str = "-- @session a x2\nupdate t set n = n + 1;\n-- @invariant counted\nselect min(n) = 2 from t;\n-- @database sqlite\n";
 
 fn parse(text: &str, files: &[(&str, &str)]) -> Result<Script, ScriptError> {
     let read = |name: &str| {

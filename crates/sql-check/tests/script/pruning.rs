@@ -183,7 +183,8 @@ async fn skipping_visited_states_loses_none_on_mysql() {
 
 /// The final states of a search of at most `max_runs`, and the preemptions that it covered if it is unfinished.
 async fn cut_short(text: &str, reduce: bool, max_runs: u64) -> (Vec<String>, Option<usize>) {
-    let script = Script::parse(&format!("{text}\n-- @invariant none\nselect 1 = 1"), None).unwrap();
+    let script =
+        Script::parse(&format!("{text}\n-- @invariant none\nselect 1 = 1"), Some(Database::Sqlite)).unwrap();
     let options = Options { reduce, exhaustive: true, max_runs, ..options() };
     let report = sql_check::check(&script, &options, |_| ()).await.unwrap().report;
     (report.final_states, report.unfinished.and_then(|unfinished| unfinished.preemptions_covered))

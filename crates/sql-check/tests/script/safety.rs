@@ -52,6 +52,18 @@ async fn sqlite_reaches_no_file() {
 }
 
 #[tokio::test]
+async fn sqlite_takes_no_misspelt_column_in_a_schema_for_a_string() {
+    for sql in
+        [r#"create unique index one on t ("emial");"#, r#"create table u (n int check ("emial" <> ''));"#]
+    {
+        let text =
+            with_table("a\nupdate t set n = 1;").replace("-- @session", &format!("{sql}\n-- @session"));
+        let error = fault(&text, Database::Sqlite, &options()).await;
+        assert!(error.line == 4 && error.message.contains("emial"), "{sql}: {error}");
+    }
+}
+
+#[tokio::test]
 async fn sqlite_has_a_size_limit() {
     let fill = "insert into t with recursive r(n) as (select 3 union all select n + 1 from r) select n, zeroblob(900000) from r;";
     for (sql, limit) in [(fill, "64 MiB"), ("select zeroblob(2000000);", "1 MiB")] {
