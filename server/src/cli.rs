@@ -21,6 +21,7 @@ mod judge;
 mod lessons;
 mod listen;
 mod matrix;
+mod output;
 mod progress;
 mod prove;
 mod replay;

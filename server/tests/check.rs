@@ -8,6 +8,9 @@ use std::time::{Duration, Instant};
 
 use sql_check::examples;
 
+const THROWAWAY_MARIADB: &str =
+    concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/test-support/throwaway-mariadb.sh");
+
 /// A folder that is the command's working and temporary folder.
 struct Folder(PathBuf);
 
@@ -79,7 +82,7 @@ fn the_exit_code_is_the_verdict() {
         ("check bug.sql", 1, "broken: stock and sales add up"),
         ("check bad.sql", 2, "bad.sql, line 2, column 1"),
         ("check missing.sql", 2, "missing.sql cannot be read"),
-        ("check bug.sql --journal bug.sql", 2, "the script itself"),
+        ("check bug.sql --journal bug.sql", 2, "would overwrite bug.sql"),
         ("check fix.sql --max-runs 2", 3, "no violation in 2 interleavings; incomplete"),
         ("check fix.sql --store postgres", 4, "--engine postgres="),
         ("check bug.sql --journal nowhere/journal", 5, "cannot be written"),
@@ -136,7 +139,8 @@ fn a_deadlock_is_in_the_first_line_and_fails_on_request() {
 
 #[test]
 fn an_undecided_verdict_has_its_line_and_reason() {
-    let text = "-- @setup\ncreate table t (n int);\n-- @session a x2\nupdate t set n = 1;";
+    let text =
+        "-- @setup\ncreate table t (n int);\n-- @session a x2\nupdate t set n = 1;\n-- @database sqlite";
     let folder = Folder::new().with("idle.sql", text);
     let outcome = folder.run("check idle.sql");
     assert!(outcome.code == Some(3) && outcome.stdout.contains("line 4: no write"), "{}", outcome.stdout);
@@ -148,13 +152,13 @@ fn an_undecided_verdict_has_its_line_and_reason() {
 fn a_large_schema_is_included_and_the_journal_needs_no_file() {
     let schema =
         format!("{}create table t (n int);\ninsert into t values (0);\n", "-- padding\n".repeat(50_000));
-    let text = "-- @setup\n\\i schema.sql\n-- @session a x2\nupdate t set n = n + 1;";
+    let text = "-- @database sqlite\n-- @setup\n\\i schema.sql\n-- @session a x2\nupdate t set n = n + 1;";
     let folder = Folder::new().with("schema.sql", schema).with("race.sql", text);
     assert_eq!(folder.run("check race.sql --journal race.jsonl").code, Some(0));
     std::fs::remove_file(folder.0.join("schema.sql")).unwrap();
     assert_eq!(folder.run("replay race.jsonl").stdout, "exact\n");
     let missing = folder.run("check race.sql");
-    assert!(missing.code == Some(2) && missing.stderr.contains("line 2"), "{}", missing.stderr);
+    assert!(missing.code == Some(2) && missing.stderr.contains("line 3"), "{}", missing.stderr);
 }
 
 const UNNAMED: &str = "-- @setup\ncreate table t (n int);\n-- @session a x2\ninsert into t values (1);";
@@ -173,16 +177,111 @@ fn a_script_without_a_database_runs_on_the_one_server_of_the_command_line() {
     assert!(two.code == Some(2) && two.stderr.contains("--store"), "{}", two.stderr);
 }
 
+/// Two guests book one seat. That holds only where one of them writes at a time.
+const BOOKING: &str = "-- @setup
+create table booking (seat int);
+-- @session guest x2
+begin;
+insert into booking select 1 where not exists (select 1 from booking);
+commit;
+-- @invariant one guest a seat
+select count(*) = 1 from booking;";
+
 #[test]
-fn a_server_of_the_environment_only_gets_a_notice() {
-    let folder =
-        Folder::new().with("a.sql", UNNAMED).with("dump.sql", UNNAMED.replace("table t", "table public.t"));
-    for file in ["a.sql", "dump.sql"] {
-        let mut command = folder.command(&format!("check {file}"));
-        let output = command.env("INTERLEAVE_ENGINE", "postgres=postgres://localhost:1/a").output().unwrap();
-        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-        assert!(text.contains("ran on SQLite") && text.contains("-- @database postgres"), "{text}");
+#[ignore = "needs PostgreSQL: ./dev test"]
+fn a_server_of_the_environment_counts_like_the_flag() {
+    let folder = Folder::new().with("a.sql", BOOKING);
+    let engine = format!("postgres={}", test_support::POSTGRES.url());
+    let output = folder.command("check a.sql").env("INTERLEAVE_ENGINE", engine).output().unwrap();
+    let text = String::from_utf8(output.stdout).unwrap();
+    assert!(output.status.code() == Some(1) && text.contains("on PostgreSQL"), "{text}");
+}
+
+#[test]
+fn the_single_writer_of_sqlite_proves_nothing_unless_sqlite_is_named() {
+    let folder = Folder::new()
+        .with("waits.sql", BOOKING)
+        .with("busy.sql", BOOKING.replace("begin;", "begin;\nselect count(*) from booking;"))
+        .with("reader.sql", BOOKING.replace(" x2", "\nselect count(*) from booking;\n-- @session writer"))
+        .with("named.sql", format!("-- @database sqlite\n{BOOKING}"));
+    for (line, code, text) in [
+        ("check waits.sql", 3, "line 5: SQLite allows one writer"),
+        ("check busy.sql", 3, "`-- @database sqlite`"),
+        ("check reader.sql", 0, "holds"),
+        ("check named.sql", 0, "holds"),
+        ("check waits.sql --store sqlite", 0, "holds"),
+    ] {
+        let outcome = folder.run(line);
+        assert!(outcome.code == Some(code) && outcome.stdout.contains(text), "{line}: {}", outcome.stdout);
     }
+}
+
+#[test]
+#[ignore = "needs MariaDB: ./dev test more"]
+fn a_login_without_grant_option_changes_only_the_scratch_database() {
+    let script = |setup: &str| {
+        format!(
+            "-- @setup\n{setup}\ncreate table t (n int);\ninsert into t values (0);\n\
+             -- @session a x2\nupdate t set n = n + 1;\n-- @invariant both count\nselect n = 2 from t;"
+        )
+    };
+    let routine =
+        "delimiter //\ncreate procedure p() begin do 1; drop user app; end //\ndelimiter ;\ncall p();";
+    let folder = Folder::new()
+        .with("plain.sql", script("set names utf8mb4;"))
+        .with("user.sql", script("drop user app;"))
+        .with("global.sql", script("set global max_connections = 77;"))
+        .with("prepared.sql", script("prepare s from 'drop user app'; execute s;"))
+        .with("routine.sql", script(routine));
+    let commands = r#"port=${INTERLEAVE_TEST_MYSQL##*:}; login=${INTERLEAVE_TEST_MYSQL%@*}
+        sql() { mariadb --no-defaults -h 127.0.0.1 -P "$port" -u lab -p"${login##*:}" -N -e "$1"; }
+        sql "create user app; create user ci@'127.0.0.1' identified by 'ci'; grant all on *.* to ci@'127.0.0.1'"
+        for name in plain user global prepared routine; do
+            "$0" check $name.sql --engine "mysql=mysql://ci:ci@127.0.0.1:$port" >$name.out 2>&1; echo $?
+        done
+        sql "select count(*), @@max_connections from mysql.user where user = 'app'""#;
+    let mut command = test_support::program(THROWAWAY_MARIADB);
+    command.args(["sh", "-c", commands, env!("CARGO_BIN_EXE_interleave")]).current_dir(&folder.0);
+    let printed = String::from_utf8(command.output().unwrap().stdout).unwrap();
+    assert_eq!(printed, "0\n2\n2\n2\n2\n1\t500\n");
+    let refusal = std::fs::read_to_string(folder.0.join("routine.out")).unwrap();
+    assert!(refusal.contains("line 3") && refusal.contains("`drop user ...`"), "{refusal}");
+}
+
+#[test]
+fn an_output_replaces_only_an_empty_file_or_its_own_kind() {
+    let spec = r#"{"lab":"concurrency","scenario":"stock","strategy":"optimistic"}"#;
+    let folder =
+        Folder::new().with("a.sql", example("lost-update")).with("a.json", spec).with("a.toml", "wrong");
+    for (command, code) in [
+        ("check a.sql --journal", 1),
+        ("run a.json --journal", 0),
+        ("prove --seeds 1 unprotected/no-oversell/sqlite --out", 0),
+        // The reports also cover a file that could not be tested.
+        ("test a.toml --junit", 2),
+        ("test a.toml --html", 2),
+    ] {
+        let output = folder.0.join("output");
+        for foreign in [BOOKING, spec, "<!DOCTYPE html><p>Home", "<?xml version=\"1.0\"?><testsuites/>"] {
+            std::fs::write(&output, foreign).unwrap();
+            let refused = folder.run(&format!("{command} output"));
+            assert!(
+                refused.code == Some(2) && refused.stderr.contains("would overwrite output"),
+                "{command}"
+            );
+            assert_eq!(std::fs::read_to_string(&output).unwrap(), foreign, "{command}");
+        }
+        std::fs::write(&output, "").unwrap();
+        for replaced in ["an empty file", "its own output"] {
+            let outcome = folder.run(&format!("{command} output"));
+            assert_eq!(outcome.code, Some(code), "{command} over {replaced}: {}", outcome.stderr);
+            assert!(!outcome.stderr.contains("would overwrite"), "{command} over {replaced}");
+            assert!(output.metadata().unwrap().len() > 0, "{command} over {replaced}");
+        }
+    }
+    let folder = folder.with("a.run", include_str!("stored/87188e5f/early.run"));
+    assert!(folder.run("test a.toml --save a.sql").stderr.contains("would overwrite a.sql"));
+    assert!(folder.run("test a.toml --save a.run").stderr.contains("a.toml, line 1"));
 }
 
 /// The server's own table `mysql.user` stands for a table of the user's.
@@ -207,10 +306,7 @@ fn triggers_work_with_a_binary_log_and_reach_no_other_database() {
     let each = "for name in plain session body; do
         \"$0\" check $name.sql --engine \"mysql=$INTERLEAVE_TEST_MYSQL\" >$name.out 2>&1; echo $?
     done";
-    let mut command = test_support::program(concat!(
-        env!("CARGO_MANIFEST_DIR"),
-        "/../crates/test-support/throwaway-mariadb.sh"
-    ));
+    let mut command = test_support::program(THROWAWAY_MARIADB);
     command.args(["sh", "-c", each, env!("CARGO_BIN_EXE_interleave")]).current_dir(&folder.0);
     let codes = String::from_utf8(command.env("MARIADB_BINARY_LOG", "1").output().unwrap().stdout).unwrap();
     let [plain, session, body] = ["plain", "session", "body"]

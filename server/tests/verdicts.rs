@@ -12,9 +12,11 @@ fn mismatch(folder: &Path, line: &str) -> Option<String> {
         .arg(folder.join(name))
         .args(flags.split_whitespace())
         .args(["--statement-timeout", "60"]);
-    // As flags, two servers would be refused for a script that names no database.
-    let engine = |name: &str| format!("{name}={}", test_support::SharedServer::named(name).url());
-    command.env("INTERLEAVE_ENGINE", ["postgres", "mysql"].map(engine).join(","));
+    // A script that names no database is about the default, which a server would replace.
+    if std::fs::read_to_string(folder.join(name)).expect("the script exists").contains("@database") {
+        let engine = |name: &str| format!("{name}={}", test_support::SharedServer::named(name).url());
+        command.env("INTERLEAVE_ENGINE", ["postgres", "mysql"].map(engine).join(","));
+    }
     let output = command.output().expect("the program starts");
     let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
     let code = output.status.code().expect("the program exits").to_string();

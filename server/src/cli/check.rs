@@ -15,7 +15,7 @@ use sql_check::{Checked, Format, Options, Progress, Script, Verdict};
 
 use super::arguments::{CheckArguments, StatementArguments};
 use super::exit::{Exit, Failure};
-use super::{is_stdin, say, say_to_programs, shown, signals};
+use super::{output, say, say_to_programs, shown, signals};
 use crate::support::engines::Engines;
 
 const SPINNER_TICK: Duration = Duration::from_millis(120);
@@ -26,14 +26,10 @@ pub(super) async fn check(arguments: CheckArguments) -> Result<Exit, Failure> {
     let is_spec = path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("spec"));
     let format = if is_spec { Format::Spec } else { Format::of(&text) };
     let is_unnamed = format == Format::Sql && arguments.store.is_none() && !default_database::is_named(&text);
-    let store = if is_unnamed && arguments.engine_source.is_command_line {
-        default_database::only_server(&engines)?
-    } else {
-        arguments.store
-    };
+    let store = if is_unnamed { default_database::only_server(&engines)? } else { arguments.store };
     let is_default = is_unnamed && store.is_none();
     let fail = |error: sql_check::Failure| {
-        let advice = default_database::after_failure(&error, &engines).filter(|_| is_default);
+        let advice = if is_default { default_database::after_failure(&error) } else { None };
         let mut failure = failure(error, path, &engines);
         failure.sentence.extend(advice.map(|advice| format!(" {advice}")));
         failure
@@ -45,7 +41,7 @@ pub(super) async fn check(arguments: CheckArguments) -> Result<Exit, Failure> {
     };
     let script = script.map_err(|error| fail(error.into()))?;
     if let Some(journal) = &arguments.journal {
-        check_destination(journal, path)?;
+        output::claim("--journal", journal, output::Kind::ScriptJournal)?;
     }
     let options = Options {
         untrusted: arguments.untrusted,
@@ -64,16 +60,15 @@ pub(super) async fn check(arguments: CheckArguments) -> Result<Exit, Failure> {
     let on_progress = move |progress| shown_on.set_message(describe(progress));
     let checked = sql_check::check(&script, &options, on_progress).await;
     spinner.finish_and_clear();
-    let Checked { mut report, journal } = checked.map_err(fail)?;
-    let notice = default_database::notice(&engines).filter(|_| is_default);
+    let Checked { report, journal } = checked.map_err(fail)?;
     if arguments.json {
-        report.notes.extend(notice);
         say_to_programs(&format!("{:#}\n", serde_json::json!(report)));
     } else {
-        say(&summary::of_check(&report, notice.as_deref()));
+        say(&summary::of_check(&report));
     }
     if let (Some(path), Some(journal)) = (&arguments.journal, journal) {
-        std::fs::write(path, journal.to_lines()).map_err(|error| unwritten(path, &error))?;
+        std::fs::write(path, journal.to_lines())
+            .map_err(|error| output::Kind::ScriptJournal.unwritten(path, &error))?;
     }
     Ok(match report.verdict {
         Verdict::Holds => Exit::Fine,
@@ -124,28 +119,5 @@ fn describe(Progress { runs, pending, stress_runs }: Progress) -> String {
     match stress_runs {
         0 => format!("{runs} interleavings ran, at least {pending} to go"),
         _ => format!("{runs} interleavings and {stress_runs} stress runs ran"),
-    }
-}
-
-/// Refuses before the search what would fail, or destroy the script, after it.
-fn check_destination(journal: &Path, script: &Path) -> Result<(), Failure> {
-    if is_stdin(journal) {
-        return Err(Failure::usage("--journal needs the name of a file."));
-    }
-    if journal.canonicalize().is_ok_and(|journal| script.canonicalize().is_ok_and(|script| journal == script))
-    {
-        return Err(Failure::usage("--journal names the script itself; choose another file."));
-    }
-    let folder = journal.parent().filter(|folder| !folder.as_os_str().is_empty());
-    match folder.map(std::fs::metadata) {
-        Some(Err(error)) => Err(unwritten(journal, &error)),
-        _ => Ok(()),
-    }
-}
-
-fn unwritten(path: &Path, error: &std::io::Error) -> Failure {
-    Failure {
-        exit: Exit::Unwritten,
-        sentence: format!("The journal cannot be written to {}: {error}.", shown(path)),
     }
 }

@@ -23,6 +23,7 @@ use model::teaching::proof::{self, Proof, Proofs};
 use super::arguments::ProveArguments;
 use super::exit::{Exit, Failure};
 use super::headless::Headless;
+use super::output::{self, Kind};
 use super::{progress, say, warn};
 use crate::support::limited_read;
 
@@ -37,12 +38,8 @@ const CONCURRENT_RUNS: usize = 6;
 
 /// Tests the cells that the arguments select, or all cells.
 pub(super) async fn prove(arguments: ProveArguments) -> Result<Exit, Failure> {
+    output::claim("--out", &arguments.out, Kind::Proofs)?;
     let stored = read(&arguments.out)?;
-    // Fail now, and not after hours of runs.
-    let folder = arguments.out.parent().filter(|folder| !folder.as_os_str().is_empty());
-    if let Some(folder) = folder.filter(|folder| !folder.is_dir()) {
-        return Err(write_failure(&arguments.out, &format!("there is no folder {}", folder.display())));
-    }
     let headless = Headless::open(&arguments.engines).await?;
     let catalog = headless.lab.catalog();
     let proved = prove_all(&headless, &catalog, &arguments).await;
@@ -273,10 +270,11 @@ fn merged(catalog: &Catalog, new: Vec<Proof>, old: Vec<Proof>) -> Vec<Proof> {
     cells.filter_map(|(card, cell)| proof_of(&card.name, cell)).collect()
 }
 
-/// The results in the file, or none if it does not exist.
+/// The results in the file, or none if it does not exist or is empty.
 fn read(path: &Path) -> Result<Proofs, Failure> {
     let text = match File::open(path).and_then(|file| limited_read::text(file, PROOFS_BYTES_MAX)) {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(Proofs::default()),
+        Ok(text) if text.trim().is_empty() => return Ok(Proofs::default()),
         text => text.map_err(|error| error.to_string()),
     };
     text.and_then(|text| serde_json::from_str(&text).map_err(|error| error.to_string())).map_err(|error| {
@@ -300,14 +298,9 @@ fn text(proofs: &Proofs) -> Result<String, serde_json::Error> {
 fn write(path: &Path, proofs: &Proofs) -> Result<(), Failure> {
     let text = text(proofs)
         .map_err(|error| Failure::machine(format!("The results cannot be written as JSON: {error}.")))?;
-    std::fs::write(path, text).map_err(|error| write_failure(path, &error))?;
+    std::fs::write(path, text).map_err(|error| Kind::Proofs.unwritten(path, &error))?;
     warn(&format!("The results are in {}.", path.display()));
     Ok(())
-}
-
-fn write_failure(path: &Path, why: &dyn std::fmt::Display) -> Failure {
-    let sentence = format!("The results cannot be written to {}: {why}.", path.display());
-    Failure { exit: Exit::Unwritten, sentence }
 }
 
 fn now_ms() -> u64 {

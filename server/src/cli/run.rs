@@ -13,8 +13,9 @@ use super::arguments::RunArguments;
 use super::exit::{Exit, Failure};
 use super::expectation::Expectation;
 use super::headless::Headless;
+use super::output::{self, Kind};
 use super::table::{RunDetails, report};
-use super::{is_stdin, shown, warn};
+use super::{shown, warn};
 use crate::support::plain_json::plain_json;
 use crate::support::strict_json;
 
@@ -23,10 +24,6 @@ const SPEC_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// The error for a spec in manual mode, which needs a server.
 const MANUAL_MODE_ERROR: &str = "schedule.kind is \"by-hand\", which needs manual stepping: start the run on a server, \
                        or use the kind \"recorded\" with a list of choices.";
-/// The error for `--journal -`. Stdout is needed for the verdict.
-const JOURNAL_TO_STDOUT_ERROR: &str = "--journal names a file, not \"-\": the verdict goes to stdout. `interleave judge -` reads a journal from stdin.";
-/// The error for a journal that would overwrite the spec.
-const OVERWRITES_SPEC_ERROR: &str = "--journal names the spec itself; name another file.";
 /// The interval at which the entry count is redrawn on a terminal.
 const REDRAW_EVERY: Duration = Duration::from_millis(100);
 
@@ -34,10 +31,8 @@ const REDRAW_EVERY: Duration = Duration::from_millis(100);
 pub(super) async fn run(arguments: RunArguments) -> Result<Exit, Failure> {
     let expectation = Expectation::read(&arguments.verdict.expect)?;
     let text = read(&arguments.spec)?;
-    let canonical = |path: &PathBuf| path.canonicalize().ok();
-    let spec_path = canonical(&arguments.spec);
-    if spec_path.is_some() && arguments.journal.as_ref().and_then(canonical) == spec_path {
-        return Err(Failure::usage(OVERWRITES_SPEC_ERROR));
+    if let Some(journal) = &arguments.journal {
+        output::claim("--journal", journal, Kind::RunJournal)?;
     }
     let headless = Headless::open(&arguments.engines).await?;
     let catalog = headless.lab.catalog();
@@ -99,14 +94,9 @@ struct JournalWriter {
 impl JournalWriter {
     fn new(path: Option<PathBuf>) -> Result<Self, Failure> {
         // An existing file stays intact until the run begins, since the run may still be refused.
-        let opened = |path: PathBuf| {
-            if is_stdin(&path) {
-                return Err(Failure::usage(JOURNAL_TO_STDOUT_ERROR));
-            }
+        let opened = |path: PathBuf| -> Result<_, Failure> {
             let file = File::options().write(true).create(true).truncate(false).open(&path);
-            let to_failure =
-                |error| Failure { exit: Exit::Unwritten, sentence: write_error_message(&path, &error) };
-            let file = file.map_err(to_failure)?;
+            let file = file.map_err(|error| Kind::RunJournal.unwritten(&path, &error))?;
             Ok((path, LineWriter::new(file)))
         };
         let journal = path.map(opened).transpose()?;
@@ -149,20 +139,12 @@ impl JournalWriter {
         let Some((path, mut file)) = self.journal else {
             return Ok(());
         };
-        match self.write_error.map_or_else(|| file.flush(), Err) {
-            Ok(()) => Ok(()),
-            Err(error) => {
-                Err(Failure { exit: Exit::Unwritten, sentence: write_error_message(&path, &error) })
-            }
-        }
+        let written = self.write_error.map_or_else(|| file.flush(), Err);
+        written.map_err(|error| Kind::RunJournal.unwritten(&path, &error))
     }
 }
 
 /// Truncates a regular file, and leaves a pipe alone.
 fn truncate_file(file: &File) -> io::Result<()> {
     if file.metadata()?.is_file() { file.set_len(0) } else { Ok(()) }
-}
-
-fn write_error_message(path: &Path, error: &io::Error) -> String {
-    format!("The journal cannot be written to {}: {error}.", path.display())
 }

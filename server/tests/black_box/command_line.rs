@@ -133,10 +133,11 @@ fn write_errors_exit_with_5() {
 fn rejected_run_keeps_the_journal_file() {
     let folder = Folder::new();
     let mut transcript = Transcript::new(&folder);
-    let journal = folder.file("run.jsonl", "kept");
+    let earlier = r#"{"seq":1,"at_us":0,"#;
+    let journal = folder.file("run.jsonl", earlier);
     let refused = folder.file("refused.json", r#"{"strategy":"repeatable-read"}"#);
     transcript.check(&["run", show(&refused), "--journal", show(&journal)], 2, &["repeatable-read"]);
-    assert_eq!(std::fs::read_to_string(&journal).unwrap(), "kept");
+    assert_eq!(std::fs::read_to_string(&journal).unwrap(), earlier);
     check(&["run", show(&folder.file("spec.json", SPEC)), "--journal", show(&journal)], 0, &[]);
     let judged = interleave(&["judge", "-"]).stdin(std::fs::File::open(&journal).unwrap()).output().unwrap();
     assert_eq!(judged.status.code(), Some(0), "{}", text(&judged.stderr));

@@ -2,9 +2,8 @@
 
 use std::path::PathBuf;
 
+use clap::Args;
 use clap::builder::RangedU64ValueParser;
-use clap::parser::ValueSource;
-use clap::{ArgMatches, Args, Command, FromArgMatches};
 use sql_check::limits::RUNS_DEFAULT;
 use sql_check::{Database, Options};
 
@@ -54,37 +53,7 @@ pub(crate) struct CheckArguments {
     /// The limit of a statement.
     #[command(flatten)]
     pub limit: StatementArguments,
-    /// Comes before `engines`, because clap forgets a value's source when it takes the value.
-    #[command(flatten)]
-    pub engine_source: EngineSource,
     /// The engines.
     #[command(flatten)]
     pub engines: EngineArguments,
-}
-
-/// Where `--engine` came from. It adds no flag.
-#[derive(Debug)]
-pub(crate) struct EngineSource {
-    /// False if the engines are those of the environment variable, which may be meant for another command.
-    pub is_command_line: bool,
-}
-
-impl FromArgMatches for EngineSource {
-    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        Ok(Self { is_command_line: matches.value_source("engine") == Some(ValueSource::CommandLine) })
-    }
-
-    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        Self::from_arg_matches(matches).map(|source| *self = source)
-    }
-}
-
-impl Args for EngineSource {
-    fn augment_args(command: Command) -> Command {
-        command
-    }
-
-    fn augment_args_for_update(command: Command) -> Command {
-        command
-    }
 }

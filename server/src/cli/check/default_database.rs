@@ -25,28 +25,20 @@ pub(super) fn only_server(engines: &Engines) -> Result<Option<Database>, exit::F
         [] => Ok(None),
         [only] => Ok(Some(only)),
         _ => Err(exit::Failure::usage(
-            "--engine names PostgreSQL and MySQL, and the script names no database. Start it with \
-             `-- @database postgres` or `-- @database mysql`, or add --store.",
+            "--engine or INTERLEAVE_ENGINE names PostgreSQL and MySQL, and the script names no database. Start it with \
+             `-- @database postgres`, `-- @database mysql` or `-- @database sqlite`, or add --store.",
         )),
     }
 }
 
-/// The notice for a report; none if no server was given.
-pub(super) fn notice(engines: &Engines) -> Option<String> {
-    let servers = servers(engines);
-    (!servers.is_empty()).then(|| sentence(&servers))
-}
-
-/// The notice for a fault of the script. A setup that SQLite refuses is often another database's dump.
-pub(super) fn after_failure(failure: &Failure, engines: &Engines) -> Option<String> {
+/// The advice for a fault of a script that ran on SQLite by default. A setup that SQLite refuses is often another
+/// database's dump.
+pub(super) fn after_failure(failure: &Failure) -> Option<&'static str> {
     let Failure::Script(error) = failure else { return None };
     let is_in_setup =
         ["the setup failed", "cannot be used here"].iter().any(|cause| error.message.contains(cause));
-    notice(engines).or_else(|| is_in_setup.then(|| sentence(&[Database::Postgres, Database::Mysql])))
-}
-
-fn sentence(servers: &[Database]) -> String {
-    let lines: Vec<String> =
-        servers.iter().map(|server| format!("`-- @database {server}` for {}", server.title())).collect();
-    format!("The script ran on SQLite, because it names no database. Start it with {}.", lines.join(", or "))
+    is_in_setup.then_some(
+        "The script ran on SQLite, because it names no database. Start it with `-- @database postgres` for \
+         PostgreSQL, or `-- @database mysql` for MySQL.",
+    )
 }

@@ -4,11 +4,10 @@ use sql_check::text::transcript::{errors, invariants, steps, tables};
 use sql_check::{Cause, ERROR_INVARIANT, Ending, ErrorExample, Explanation, Journal, Report, Table, Verdict};
 use text::{counted, one_line};
 
-/// `notice` follows the verdict.
-pub(super) fn of_check(report: &Report, notice: Option<&str>) -> String {
+pub(super) fn of_check(report: &Report) -> String {
     let mut text = headline(report) + "\n";
     let coverage = report.unfinished.as_ref().and_then(|unfinished| unfinished.coverage());
-    text.extend(coverage.as_deref().into_iter().chain(notice).map(|sentence| format!("{sentence}\n")));
+    text.extend(coverage.map(|sentence| format!("{sentence}\n")));
     if report.verdict == Verdict::Broken && !report.doubts.is_empty() {
         text += "Read the counterexample with care:\n";
     }

@@ -7,12 +7,14 @@ use service_test_cli::{FileResult, folder_of, junit};
 
 use super::arguments::TestArguments;
 use super::html;
-use crate::cli::exit::{Exit, Failure};
-use crate::cli::{is_stdin, shown};
+use crate::cli::exit::Failure;
+use crate::cli::output::{self, Kind};
+use crate::cli::shown;
 
 struct Report<'a> {
     flag: &'static str,
     path: &'a Path,
+    kind: Kind,
     /// None if there is nothing to write.
     render: fn(&[FileResult]) -> Option<String>,
 }
@@ -20,15 +22,22 @@ struct Report<'a> {
 fn requested(arguments: &TestArguments) -> impl Iterator<Item = Report<'_>> {
     let junit = arguments.junit.as_deref().map(|path| Report {
         flag: "--junit",
+        kind: Kind::JunitReport,
         path,
         render: |files| Some(junit::document(files)),
     });
     let html = arguments.html.as_deref().map(|path| Report {
         flag: "--html",
+        kind: Kind::HtmlReport,
         path,
         render: |files| Some(html::document(files)),
     });
-    let run = arguments.save.as_deref().map(|path| Report { flag: "--save", path, render: saved_run });
+    let run = arguments.save.as_deref().map(|path| Report {
+        flag: "--save",
+        kind: Kind::SavedRun,
+        path,
+        render: saved_run,
+    });
     junit.into_iter().chain(html).chain(run)
 }
 
@@ -36,20 +45,14 @@ fn saved_run(files: &[FileResult]) -> Option<String> {
     files.first()?.result.as_ref().ok()?.saved_run.clone()
 }
 
-/// Refuses before the searches what would fail, or destroy a test file, after them.
+/// Refuses before the searches what would fail, or destroy another file, after them.
 pub(super) fn check_destinations(arguments: &TestArguments) -> Result<(), Failure> {
-    let mut taken: Vec<PathBuf> = arguments.files.iter().filter_map(|file| resolved(file).ok()).collect();
-    for Report { flag, path, .. } in requested(arguments) {
-        if is_stdin(path) || path.is_dir() {
-            return Err(Failure::usage(format!("{flag} needs the name of a file.")));
-        }
-        let destination = resolved(path).map_err(|error| unwritten(path, &error))?;
-        // In `--junit races/*.toml`, the shell makes the first test file the flag's value.
-        if taken.contains(&destination) || path.extension().is_some_and(|extension| extension == "toml") {
-            let name = shown(path);
-            return Err(Failure::usage(format!(
-                "{flag} {name} would overwrite a test file or another report."
-            )));
+    let mut taken = Vec::new();
+    for Report { flag, path, kind, .. } in requested(arguments) {
+        output::claim(flag, path, kind)?;
+        let destination = resolved(path).map_err(|error| kind.unwritten(path, &error))?;
+        if taken.contains(&destination) {
+            return Err(Failure::usage(format!("{flag} {} would overwrite another report.", shown(path))));
         }
         taken.push(destination);
     }
@@ -58,8 +61,8 @@ pub(super) fn check_destinations(arguments: &TestArguments) -> Result<(), Failur
 
 /// Returns the failures.
 pub(super) fn write(arguments: &TestArguments, files: &[FileResult]) -> Vec<Failure> {
-    let failures = requested(arguments).filter_map(|Report { path, render, .. }| {
-        std::fs::write(path, render(files)?).err().map(|error| unwritten(path, &error))
+    let failures = requested(arguments).filter_map(|Report { path, kind, render, .. }| {
+        std::fs::write(path, render(files)?).err().map(|error| kind.unwritten(path, &error))
     });
     failures.collect()
 }
@@ -68,11 +71,4 @@ pub(super) fn write(arguments: &TestArguments, files: &[FileResult]) -> Vec<Fail
 fn resolved(path: &Path) -> io::Result<PathBuf> {
     let in_folder = |_| Ok(folder_of(path).canonicalize()?.join(path.file_name().unwrap_or_default()));
     path.canonicalize().or_else(in_folder)
-}
-
-fn unwritten(path: &Path, error: &io::Error) -> Failure {
-    Failure {
-        exit: Exit::Unwritten,
-        sentence: format!("The report cannot be written to {}: {error}.", shown(path)),
-    }
 }
