@@ -24,7 +24,7 @@ use bytes::Bytes;
 use connection::{Codec, Connection};
 pub use message::{Address, Draft, Published};
 use model::Model;
-pub use model::{Deadline, Debt, Delivery};
+pub use model::{Deadline, Debt, Delivery, Repeat};
 pub use outage::PublishError;
 pub use step::{Act, BrokerStep};
 
@@ -441,6 +441,30 @@ impl Broker {
         self.model.expire(process)
     }
 
+    /// Says that a process is about to stop. It may close cleanly, as in a deployment, so the next consumer of a queue
+    /// with a single active consumer may get later messages before those that the process holds.
+    pub fn announce_stop(&mut self, process: Process) {
+        self.model.queues.hand_over(|consumer| consumer.process == process);
+    }
+
+    /// The ways in which a sender may publish a message of the test file again, each with the
+    /// [`BrokerStep::places`] of that message.
+    pub fn repeats(&self) -> Vec<(Repeat, Vec<String>)> {
+        self.model.repeats()
+    }
+
+    /// The step that [`Self::repeat`] would make.
+    pub fn describe_repeat(&self, repeat: Repeat) -> BrokerStep {
+        self.model.describe_repeat(repeat)
+    }
+
+    /// Publishes the copy. Call it before the run's first delivery.
+    pub fn repeat(&mut self, repeat: Repeat) -> BrokerStep {
+        let step = self.model.describe_repeat(repeat);
+        self.model.repeat(repeat);
+        step
+    }
+
     /// Whether a process has been told that it lost its partitions.
     pub fn was_evicted(&self, process: Process) -> bool {
         self.model.logs.was_evicted(process)
@@ -560,6 +584,17 @@ impl Broker {
         self.model.begin_run(messages);
     }
 
+    /// How many other placements of those messages it takes until any two keys of a Kafka topic have been on different
+    /// partitions.
+    pub fn key_placements(&self) -> usize {
+        self.model.key_placements()
+    }
+
+    /// Moves the keys to one of those placements, for this run. Call it directly after [`Self::begin_run`].
+    pub fn place_keys(&mut self, placement: usize) {
+        self.model.place_keys(placement);
+    }
+
     /// Publishes a message that comes from no connection.
     ///
     /// # Errors
@@ -606,7 +641,12 @@ impl Broker {
         let exchanges = Vec::from_iter(self.model.exchanges.undeclared()).join(", ");
         let undeclared = (!exchanges.is_empty()).then(|| format!("No process declares these exchanges, so they were assumed to exist: {exchanges}. RabbitMQ answers 404 for \
                  one that is missing."));
-        self.model.notes.iter().cloned().chain(undeclared).collect()
+        let mut notes: Vec<_> = self.model.notes.iter().cloned().chain(undeclared).collect();
+        if self.model.queues.has_reordered_a_takeover {
+            notes.push("Later messages could overtake those of a single active consumer that stopped. RabbitMQ 4 does that \
+                 if the consumer closes cleanly, as in a deployment.".into());
+        }
+        notes
     }
 
     /// Why the runs so far prove nothing about the order of two Kafka keys, if their hashes always collided.

@@ -40,6 +40,10 @@ pub struct Draft {
     pub headers: Vec<(String, Bytes)>,
     /// None for a tombstone of Kafka.
     pub body: Option<Bytes>,
+    /// Whether it is a message of the test file whose sender may publish it again.
+    pub may_repeat: bool,
+    /// Whether it is the second publish of such a message.
+    pub(crate) is_copy: bool,
     /// Milliseconds since 1970.
     pub(crate) timestamp: i64,
     pub(crate) envelope: Envelope,
@@ -96,6 +100,8 @@ impl Draft {
             key: None,
             headers: Vec::new(),
             body: Some(body),
+            may_repeat: false,
+            is_copy: false,
             timestamp: now.as_millis() as i64,
             envelope: Envelope::None,
         }
@@ -117,7 +123,11 @@ impl Draft {
     }
 
     pub(crate) fn label(&self, number: usize) -> String {
-        self.name.as_ref().map_or_else(|| format!("message {number}"), |name| format!("\"{name}\""))
+        match &self.name {
+            Some(name) if self.is_copy => format!("the copy of \"{name}\""),
+            Some(name) => format!("\"{name}\""),
+            None => format!("message {number}"),
+        }
     }
 }
 

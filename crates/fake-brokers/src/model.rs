@@ -4,7 +4,9 @@ mod exchanges;
 mod groups;
 mod logs;
 mod lookups;
+mod placements;
 mod queues;
+mod repeats;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -17,6 +19,7 @@ pub(crate) use lookups::{Lookups, Resource};
 use queues::DeadLetter;
 pub use queues::Deadline;
 pub(crate) use queues::{Consumer, DeadLetters, Fate, Order, QueueId, Queues, Receipt, Settings, Taken};
+pub use repeats::Repeat;
 use tracing::debug;
 
 use crate::amqp::properties::{dead_letter, is_in_a_cycle};
@@ -110,6 +113,8 @@ pub(crate) struct Model {
     pub notes: BTreeSet<String>,
     pub is_running: bool,
     pub has_sent_a_batch: bool,
+    /// The messages with which the latest run began.
+    file_messages: Vec<Message>,
     /// Messages so far, and when the state was saved.
     count: usize,
     saved_count: usize,
@@ -372,6 +377,7 @@ impl Model {
     }
 
     pub(crate) fn cancel(&mut self, is_cancelled: impl Fn(&Consumer) -> bool) {
+        self.queues.hand_over(&is_cancelled);
         self.queues.cancel(is_cancelled).iter().for_each(|name| self.exchanges.unbind_queue(name));
     }
 
@@ -420,9 +426,23 @@ impl Model {
         self.restore();
         self.is_running = true;
         self.logs.begin_run();
+        self.file_messages.clear();
         for draft in messages {
-            self.publish(draft);
+            let number = self.publish(draft.clone()).number;
+            self.file_messages.push(Message { number, draft });
         }
         self.route_dead_letters();
+    }
+
+    pub(crate) fn key_placements(&self) -> usize {
+        placements::placements(&self.logs, &self.file_messages).len()
+    }
+
+    pub(crate) fn place_keys(&mut self, index: usize) {
+        if let Some(placement) =
+            placements::placements(&self.logs, &self.file_messages).into_iter().nth(index)
+        {
+            self.logs.place_keys(placement, &self.file_messages);
+        }
     }
 }

@@ -34,6 +34,9 @@ pub enum Act {
     Rejoin,
     /// Their owner gives them up.
     Revoke,
+    /// The sender of a test file's message crashes and publishes it again. The step has the numbers of the original and
+    /// of the copy.
+    Republish,
 }
 
 impl Act {

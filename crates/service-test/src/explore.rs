@@ -211,7 +211,10 @@ pub(crate) async fn with_world<T: Send + 'static>(
             let mut world = World::open(file, &options).await?;
             let result = match options.cancel.run_until_cancelled(world.set_up()).await {
                 Some(Err(failure)) if world.testbed.obstacle().is_none() => Err(failure),
-                Some(_) => work(&mut world, &options, started).await,
+                Some(_) => {
+                    world.adopt_default_faults();
+                    work(&mut world, &options, started).await
+                }
                 None => Err(Failure::Cancelled),
             };
             let result = result.map_err(|failure| world.mask(failure));
@@ -402,10 +405,41 @@ impl<'w> Explorer<'w> {
         self.serve_requests().await?;
         self.budget.start_clock();
         progress(self.budget.progress(1));
+        self.search_orders(&Variation::default(), progress).await?;
+        for placement in 0..self.evaluator.world().testbed.brokers.ask(Broker::key_placements) {
+            if self.attempt.end() != Some(End::Exhausted) || self.attempt.findings.confirmed().is_some() {
+                break;
+            }
+            let variation = Variation { key_placement: Some(placement), ..Variation::default() };
+            self.search_orders(&variation, progress).await?;
+        }
+        // Skip stress runs after a loop or an unconfirmed serial violation, which they would only reproduce.
+        let is_in_doubt = self.attempt.observations.has_endless_retries()
+            || self.attempt.findings.shown().is_some_and(|finding| finding.judged.record.is_serial());
+        let has_finding = self.attempt.findings.confirmed().is_some();
+        if !has_finding && self.attempt.has_diverged() {
+            self.evaluator.runner.await_suspected_metrics().await?;
+        }
+        if !has_finding && self.attempt.has_diverged() && self.evaluator.runner.world.renews_tokens() {
+            // An expiring in-memory cache may cause the divergence, so switch to fresh processes.
+            return Err(self.evaluator.runner.give_up_renewal().await);
+        }
+        if !has_finding && !is_in_doubt && !self.is_stop_asked() {
+            self.burst().await?;
+        }
+        self.conclude().await
+    }
+
+    /// Makes the runs of one search, until it is exhausted, has a finding or reaches a limit.
+    async fn search_orders(
+        &mut self,
+        variation: &Variation,
+        progress: &mut dyn FnMut(Progress),
+    ) -> Result<(), Halt> {
         self.attempt.search =
             Some(Search::new(Limits::new(self.preemptions(), self.options.reduce).with_faults_first()));
         while let Some(mut plan) = self.next_plan() {
-            let outcome = match self.explore(&mut plan).await {
+            let outcome = match self.explore(&mut plan, variation).await {
                 Ok(outcome) => outcome,
                 Err(Halt::Surprised(surprise)) => {
                     if self.evaluator.runner.recover(Some(surprise)).await? {
@@ -429,21 +463,7 @@ impl<'w> Explorer<'w> {
             self.name_slowest_wait();
             self.serve_requests().await?;
         }
-        // Skip stress runs after a loop or an unconfirmed serial violation, which they would only reproduce.
-        let is_in_doubt = self.attempt.observations.has_endless_retries()
-            || self.attempt.findings.shown().is_some_and(|finding| finding.judged.record.is_serial());
-        let has_finding = self.attempt.findings.confirmed().is_some();
-        if !has_finding && self.attempt.has_diverged() {
-            self.evaluator.runner.await_suspected_metrics().await?;
-        }
-        if !has_finding && self.attempt.has_diverged() && self.evaluator.runner.world.renews_tokens() {
-            // An expiring in-memory cache may cause the divergence, so switch to fresh processes.
-            return Err(self.evaluator.runner.give_up_renewal().await);
-        }
-        if !has_finding && !is_in_doubt && !self.is_stop_asked() {
-            self.burst().await?;
-        }
-        self.conclude().await
+        Ok(())
     }
 
     fn next_plan(&mut self) -> Option<Plan> {
@@ -462,11 +482,11 @@ impl<'w> Explorer<'w> {
         search.next_run()
     }
 
-    async fn explore(&mut self, plan: &mut Plan) -> Result<Outcome, Halt> {
+    async fn explore(&mut self, plan: &mut Plan, variation: &Variation) -> Result<Outcome, Halt> {
         self.evaluator.warm_up().await?;
         let (began, reading) = (Instant::now(), self.evaluator.reading());
         let mut had_choice = false;
-        let mut run = self.evaluator.runner.begin(&Variation::default()).await?;
+        let mut run = self.evaluator.runner.begin(variation).await?;
         run.follow(|choices, offer| {
             had_choice |= choices.len() > 1;
             plan.choose(offer)

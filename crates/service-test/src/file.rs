@@ -66,6 +66,8 @@ pub(crate) struct Parts {
     pub setup_fingerprint: String,
     /// The faults to inject, deduplicated and ordered as in [`FaultKind::ALL`].
     pub faults: Vec<FaultKind>,
+    /// Whether the file has the key `faults`. Without it, a system with a consumer gets `crash`.
+    pub names_faults: bool,
     pub preemptions: Option<usize>,
     /// The user's assumptions, deduplicated and ordered as in [`Assumption::ALL`].
     pub assume: Vec<Assumption>,

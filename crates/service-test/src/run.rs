@@ -57,6 +57,7 @@ mod repeated_jobs;
 mod rest;
 mod retries;
 pub(crate) mod sampling;
+mod senders;
 mod state;
 mod statements;
 mod steps;
@@ -165,6 +166,8 @@ pub(crate) struct Variation {
     /// Whether a Kafka consumer can crash between two jobs, after its real auto-commit timer has fired.
     pub awaits_commit_timer: bool,
     pub quick_retries: Option<QuickRetries>,
+    /// Which of the other placements the Kafka keys of the file's messages take, in place of their hashes.
+    pub key_placement: Option<usize>,
 }
 
 /// A failing message, by its number, that is not deferred until it has had so many attempts.
@@ -232,6 +235,9 @@ impl<'w> Runner<'w> {
         }
         if variation.advances_sequences {
             self.world.testbed.database.advance_sequences().await?;
+        }
+        if let Some(placement) = variation.key_placement {
+            self.world.testbed.brokers.change(|broker| broker.place_keys(placement));
         }
         Ok(self.new_run(variation))
     }
@@ -362,6 +368,7 @@ impl<'r> Run<'r> {
                 self.state.record.note_fault();
                 self.start(actor, channel).await;
             }
+            Action::CrashSender(repeat) => senders::crash(&mut self.state, actor, repeat),
             Action::LoseResponse => self.clients.lose_response(&mut self.state, actor),
             Action::LoseCall(channel) => self.lose_call(actor, channel).await?,
             Action::Expire => self.expire(actor).await?,
@@ -374,6 +381,9 @@ impl<'r> Run<'r> {
     /// The moves that are possible now. There are none once the run has ended.
     pub(crate) async fn offer(&mut self) -> Result<(Vec<Choice>, Offer), Halt> {
         let (mut choices, state) = (self.await_choices().await?, &self.state);
+        if !choices.is_empty() {
+            choices.extend(senders::crashes(state, &choices));
+        }
         for choice in choices.iter_mut() {
             choice.offered.class = state.class_of(choice.actor()).get();
         }
@@ -538,6 +548,9 @@ impl<'r> Run<'r> {
             Action::Send => self.clients.next_request(&self.state, actor).ok().map(|(_, step)| step),
             Action::Respond => clients::reply_to(&self.state, actor).map(StepBody::Response),
             Action::Release(channel) | Action::Repeat(channel) => self.state.router().step(channel),
+            Action::CrashSender(repeat) => {
+                Some(self.state.testbed.brokers.ask(|broker| broker.describe_repeat(repeat)).into())
+            }
             _ => Inbox::of(&self.state, actor).batch(action).pop().map(|message| message.step.into()),
         }
     }

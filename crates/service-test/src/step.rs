@@ -241,6 +241,15 @@ impl StepBody {
         call.is_some_and(|call| call.path() == path && !only_reads(&call.method))
     }
 
+    /// Whether the step is the fault that the search has injected into its run.
+    pub(crate) fn is_injected_fault(&self) -> bool {
+        match self {
+            Self::Fault(fault) => fault.is_injected(),
+            Self::Broker(step) => step.act == fake_brokers::Act::Republish,
+            _ => false,
+        }
+    }
+
     /// Whether the step has an effect outside the database: a call to `{{outside}}` or a publish.
     pub(crate) fn is_outgoing(&self) -> bool {
         match self {

@@ -42,6 +42,12 @@ def balance_is(amount: int) -> Table:
     return rule(f"select balance = {amount} from wallet")
 
 
+def republished(file: Table) -> Table:
+    """The same test, in which the sender of a message may crash and publish it again."""
+    messages = [{key: value for key, value in message.items() if key != "deliveries"} for message in file["message"]]
+    return file | {"message": messages}
+
+
 def texts(report: Table) -> str:
     """The counterexample's steps, one a line."""
     return "\n".join(step["sql"] for step in report["counterexample"])
@@ -67,19 +73,20 @@ class ConsumerCase(ScriptedCase):
         return {"topic" if self.broker == KAFKA else "queue": "credits", "json": credit(number)}
 
     def credits(self, *faults: str, messages: int = 1, copies: int = 1, **env: str) -> Table:
-        """Each message must be credited once."""
+        """Each message must be credited once. Its sender publishes it once, unless the file is `republished`."""
         numbers = range(1, messages + 1)
         return {
             "faults": faults,
             "worker": [self.worker(copies, "billing", **env)],
             "setup": {"sql": WALLET},
-            "message": [{"name": f"credit {number}"} | self.message(number) for number in numbers],
+            "message": [{"name": f"credit {number}", "deliveries": 1} | self.message(number) for number in numbers],
         } | balance_is(sum(credit(number)["amount"] for number in numbers))
 
     def payment(self, service: str, path: str) -> Table:
         """A request stores a payment and publishes it, /early before its commit and /late after it."""
         billing = self.worker(HANDLER="add if paid")
         return {
+            "faults": [],
             "service": {"command": service, "env": billing["env"], "start_seconds": self.start_seconds},
             "worker": [billing],
             "setup": {"sql": PAYMENTS},
@@ -116,7 +123,7 @@ class Shared:
             self.assert_found(self.credits("expire", copies=2), 2, "handled-twice", "lease-lost")
 
         def test_inbox_survives_a_crash(self) -> None:
-            self.assert_holds(self.credits("crash", HANDLER="add once"), *FAULT_BOUND)
+            self.assert_holds(republished(self.credits("crash", HANDLER="add once")), *FAULT_BOUND)
 
         def test_inbox_survives_an_expiry(self) -> None:
             self.assert_holds(self.credits("expire", copies=2, HANDLER="add once"), *FAULT_BOUND)

@@ -22,6 +22,14 @@ class Kafka(ConsumerCase):
         file = self.credits("expire", messages=2, copies=2, HANDLER="overwrite") | balance_is(10)
         self.assert_found(file, 1, "stale-overwrite", "lease-lost")
 
+    def test_keys_that_hash_to_one_partition_are_tried_apart(self) -> None:
+        file = self.credits(messages=2, HANDLER="overwrite") | balance_is(10)
+        file["topic"] = [{"name": "credits", "partitions": 2}]
+        for message, key in zip(file["message"], ("1", "4"), strict=True):
+            message["key"] = key
+        report = self.assert_found(file, 1, "stale-overwrite")
+        self.assertIn("add partition = 0 to each [[message]]", " ".join(report["notes"]))
+
 
 class Sqs(ConsumerCase):
     command = python("python/with_boto3.py")

@@ -54,6 +54,7 @@ def swept(sweeper: Steps, age: str, *sessions: Table, **keys: object) -> Table:
     file = scripted(*sessions, sql=sql, invariant="select count(*) = 1 from orders where paid", **keys)
     file |= {"worker": [worker(sweeper, "sweeper")], "stub": [{"path": "/void", "status": 409}]}
     if not sessions:
+        file.setdefault("faults", [])
         file["worker"].append(consumer(PAY))
         file["message"] = [{"queue": "events", "json": {}}]
     return file
@@ -114,7 +115,7 @@ class Sweepers(ScriptedCase):
 
 class Schedulers(ScriptedCase):
     def scheduled(self, *handler: Step) -> Table:
-        return queued(worker([WAITING, send("events")], "scheduler", 1, **AMQP), consumer(*handler))
+        return queued(worker([WAITING, send("events")], "scheduler", 1, **AMQP), consumer(*handler), faults=[])
 
     @full_tier
     def test_job_that_is_published_on_each_tick_is_done_twice(self) -> None:

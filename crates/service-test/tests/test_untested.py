@@ -113,6 +113,7 @@ class EarlyMessage(ScriptedCase):
             sql=FAMILY,
             invariant="select count(*) = 1 from child",
             service=service(),
+            faults=[],
             worker=[consumer],
             message=[{"topic" if broker == KAFKA else "queue": "events", "json": {}}],
             **QUICK,

@@ -97,12 +97,13 @@ def file_for(broker: str, scenario: Scenario) -> Table:
         work: Table = {
             "topic": [{"name": topic, "partitions": scenario.partitions} for topic in scenario.topics()],
             "message": [
-                {"topic": "credits", "partition": index % scenario.partitions, "json": body} for index, body in bodies
+                {"topic": "credits", "partition": index % scenario.partitions, "json": body, "deliveries": 1}
+                for index, body in bodies
             ],
         }
     else:
         env = {"AMQP_URL": "{{amqp_url}}"}
-        work = {"message": [{"queue": "credits", "json": body} for _, body in bodies]}
+        work = {"message": [{"queue": "credits", "json": body, "deliveries": 1} for _, body in bodies]}
     env["SCRIPT"] = json.dumps(scenario.script)
     return work | {
         "faults": ["expire", "crash"],

@@ -128,6 +128,7 @@ fn settings_of(declare: &queue::Declare, wire: &mut Wire<'_>) -> Result<Settings
     declared.insert("durable".into(), declare.durable.to_string());
     declared.insert("auto_delete".into(), declare.auto_delete.to_string());
     let duration = |name| argument(name)?.parse().ok().map(Duration::from_millis);
+    let has_single_consumer = argument("x-single-active-consumer").is_some_and(|flag| flag == "true");
     Ok(Settings {
         order,
         dead_letters: argument("x-dead-letter-exchange")
@@ -135,7 +136,8 @@ fn settings_of(declare: &queue::Declare, wire: &mut Wire<'_>) -> Result<Settings
         deliveries_max: returns_max.map(|limit| limit.saturating_add(1)),
         time_to_live: duration("x-message-ttl"),
         unused_max: duration("x-expires"),
-        has_single_consumer: argument("x-single-active-consumer").is_some_and(|flag| flag == "true"),
+        has_single_consumer,
+        has_standbys: has_single_consumer,
         is_auto_deleted: declare.auto_delete,
         owner: declare.exclusive.then_some(wire.id),
         declared: Some(declared),

@@ -7,7 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::rc::Rc;
 
+use bytes::Bytes;
+
 use super::groups::{Group, Member};
+use super::placements::Placement;
+use super::repeats;
 use crate::limits::{DECLARATIONS_MAX, PARTITIONS_MAX, SPREADS_MAX};
 use crate::message::Message;
 use crate::{Address, Draft, Process, Spared};
@@ -58,6 +62,8 @@ pub(crate) struct Logs {
     pub has_news: bool,
     /// Which of its [`Self::spreads`] the next publish takes.
     pub next_spread: usize,
+    /// In this run: the keys whose partition is not chosen by a hash.
+    placement: Placement,
     /// For a topic's first key, its second and so on: whether any run has given it a partition without other keys.
     separated_keys: BTreeMap<(String, usize), bool>,
 }
@@ -116,7 +122,46 @@ impl Logs {
         partitions.map(|(index, partition)| (PartitionId { topic: topic.to_owned(), index }, partition))
     }
 
+    /// A key that this run has moved takes its new partition also when a process publishes it, to keep its order.
     pub(crate) fn partition_for(&self, draft: &Draft) -> PartitionId {
+        let default = self.default_partition_for(draft);
+        let count = self.topics.get(&default.topic).map_or(0, Vec::len);
+        match draft.key.clone().and_then(|key| self.placement.get(&(count, key))) {
+            Some(index) => PartitionId { index: *index, ..default },
+            None => default,
+        }
+    }
+
+    /// The partition that has this message.
+    pub(super) fn partition_of(&self, message: &Message) -> Option<PartitionId> {
+        let Address::Topic { name, .. } = &message.draft.address else { return None };
+        let has_it = |log: &Partition| log.records.iter().any(|record| record.number == message.number);
+        self.partitions_of(name).find(|(_, log)| has_it(log)).map(|(id, _)| id)
+    }
+
+    pub(super) fn has_saved_key(&self, key: &Bytes) -> bool {
+        let mut saved = self.topics.values().flatten().flat_map(|partition| &partition.saved);
+        saved.any(|record| record.draft.key.as_ref() == Some(key))
+    }
+
+    /// Appends the run's first `messages` anew, with their keys on other partitions.
+    pub(super) fn place_keys(&mut self, placement: Placement, messages: &[Message]) {
+        self.placement = placement;
+        self.all_partitions().for_each(|partition| partition.records.clone_from(&partition.saved));
+        for message in messages {
+            if let Address::Topic { .. } = message.draft.address {
+                self.append(Rc::new(message.clone()));
+            }
+        }
+    }
+
+    pub(super) fn move_behind(&mut self, id: &PartitionId, original: usize, copy: usize) {
+        if let Some(partition) = self.partition_mut(id) {
+            repeats::move_behind(&mut partition.records, |record| record.number, original, copy);
+        }
+    }
+
+    pub(super) fn default_partition_for(&self, draft: &Draft) -> PartitionId {
         let topic = draft.address.destination().to_owned();
         let partitions = self.topics.get(&topic).map_or(&[][..], Vec::as_slice);
         let choice = match (&draft.address, &draft.key) {
@@ -269,6 +314,7 @@ impl Logs {
         }
         self.restore_groups();
         self.next_spread = 0;
+        self.placement.clear();
         self.is_running = false;
     }
 

@@ -3,6 +3,7 @@
 //! A message keeps its place while a consumer holds it, so it comes again before those behind it.
 
 mod clock;
+mod takeovers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -13,7 +14,7 @@ use bytes::Bytes;
 use clock::DEDUPLICATION_WINDOW;
 pub use clock::Deadline;
 
-use super::{Debt, Delivery, Source};
+use super::{Debt, Delivery, Source, repeats};
 use crate::limits::DECLARATIONS_MAX;
 use crate::message::{Envelope, Message};
 use crate::{Act, BrokerStep, ConnectionId, Process, Protocol, Spared};
@@ -63,6 +64,8 @@ pub(crate) struct Settings {
     pub delay: Duration,
     pub deduplicates_by_group: bool,
     pub has_single_consumer: bool,
+    /// The other consumers stay subscribed while they wait, which they do not beside an exclusive consumer.
+    pub has_standbys: bool,
     /// The arguments or attributes with which a client has created it. None if it was only named.
     pub declared: Option<BTreeMap<String, String>>,
     pub is_auto_deleted: bool,
@@ -104,6 +107,8 @@ struct Entry {
     failures: u32,
     /// How often a consumer has requeued the message with `basic.nack`.
     nacks: u32,
+    /// How many later messages may still come first, because its single active consumer was cancelled.
+    overtakers: usize,
     is_deferred: bool,
     /// Since its last failure, the message has waited while other work had an effect.
     has_awaited_effect: bool,
@@ -191,6 +196,8 @@ pub(crate) struct Queues {
     /// Whether the fate of a message in this run depends on whether RabbitMQ counts its nacks.
     pub depends_on_nack_count: bool,
     pub spared: Vec<Spared>,
+    /// Whether a message of any run has overtaken those of a cancelled single active consumer.
+    pub has_reordered_a_takeover: bool,
 }
 
 impl QueueId {
@@ -225,6 +232,10 @@ impl Queues {
 
     pub(crate) fn settings(&mut self, id: &QueueId) -> &mut Settings {
         &mut self.queue(id).settings
+    }
+
+    pub(super) fn order_of(&self, id: &QueueId) -> Order {
+        self.queues.get(id).map_or(Order::default(), |queue| queue.settings.order)
     }
 
     pub(crate) fn exists(&self, id: &QueueId) -> bool {
@@ -340,6 +351,7 @@ impl Queues {
             is_held: false,
             failures: 0,
             nacks: 0,
+            overtakers: 0,
             is_deferred: false,
             has_awaited_effect: false,
             has_awaited_others: false,
@@ -351,6 +363,12 @@ impl Queues {
         }
         entry.is_deferred = entry.arrives > now && queue.contents.has_hurried;
         queue.contents.entries.push(entry);
+    }
+
+    pub(super) fn move_behind(&mut self, original: usize, copy: usize) {
+        for queue in self.queues.values_mut() {
+            repeats::move_behind(&mut queue.contents.entries, |entry| entry.message.number, original, copy);
+        }
     }
 
     fn bury(&mut self, id: &QueueId, message: Rc<Message>, reason: &'static str) {
@@ -415,6 +433,7 @@ impl Queues {
         let index = queue.contents.entries.iter().position(is_wanted)?;
         self.receipts += 1;
         queue.active = queue.settings.has_single_consumer.then_some(process);
+        self.has_reordered_a_takeover |= queue.count_overtaker(index);
         let entry = &mut queue.contents.entries[index];
         entry.deliveries += 1;
         entry.receipt = self.receipts;
@@ -679,9 +698,11 @@ impl Queue {
                     || self.consumers.len() + self.pollers.len() > 1 && !self.settings.has_single_consumer
                     || consumer.is_some_and(|consumer| consumer.prefetch != 1);
                 let was_returned = |entry: &Entry| {
-                    entry.failures > 0 || self.settings.order == Order::Quorum && entry.deliveries > 0
+                    entry.failures > 0
+                        || entry.overtakers > 0
+                        || self.settings.order == Order::Quorum && entry.deliveries > 0
                 };
-                let mut may_pass = was_returned(first) && can_be_passed;
+                let mut may_pass = was_returned(first) && can_be_passed || first.overtakers > 0;
                 let (mut candidates, mut earliest) = (vec![first], first.arrives);
                 for entry in waiting {
                     let passes = may_pass && !was_returned(entry);

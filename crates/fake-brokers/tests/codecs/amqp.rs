@@ -3,7 +3,7 @@
 use amq_protocol::frame::{AMQPContentHeader, AMQPFrame, WriteContext, gen_frame, parse_frame};
 use amq_protocol::protocol::{AMQPClass, basic, channel, confirm, queue, tx};
 use amq_protocol::types::{AMQPValue, FieldTable};
-use fake_brokers::{Protocol, PublishError};
+use fake_brokers::{Address, Draft, Protocol, PublishError};
 use proptest::prelude::*;
 
 use crate::{Client, PROCESS};
@@ -280,4 +280,85 @@ fn routing_by_a_header_is_a_doubt() {
     let mut client = opened();
     client.send(&publish(basic::AMQPProperties::default().with_headers(headers), b"1"), usize::MAX);
     assert!(client.doubts().contains("CC"));
+}
+
+/// A message of the test file.
+fn given(queue: &str, name: &str) -> Draft {
+    let mut draft =
+        Draft::new(Address::Exchange { name: String::new(), routing_key: queue.into() }, "1".into());
+    draft.name = Some(name.into());
+    draft.may_repeat = true;
+    draft
+}
+
+#[test]
+fn a_copy_comes_behind_its_original_or_behind_the_last_message() {
+    let order_after = |repeat: usize| {
+        let mut client = opened();
+        client.broker.begin_run(["a", "b"].map(|name| given("q", name)));
+        let (repeat, _) = client.broker.repeats().into_iter().nth(repeat)?;
+        client.broker.repeat(repeat);
+        let deliveries = std::iter::from_fn(|| client.deliver());
+        let ids =
+            deliveries.filter_map(|delivery| Some(content(&delivery).0.message_id().clone()?.to_string()));
+        Some(ids.collect::<String>())
+    };
+    assert_eq!((0..).map_while(order_after).collect::<Vec<_>>(), ["aab", "aba", "abb"]);
+}
+
+/// Five messages wait in a queue with a single active consumer, which holds as many as its prefetch allows. Then
+/// `stop` ends it. Returns the order in which the next consumer gets them, if it takes the newest or the oldest offer.
+fn order_after_takeover(prefetch_count: u16, stop: fn(&mut Client), takes_newest: bool) -> Vec<usize> {
+    const NEXT: usize = PROCESS + 1;
+    let consume = basic::Consume { queue: "single".into(), consumer_tag: "tag".into(), ..Default::default() };
+    let mut requests = opening()[..2].to_vec();
+    requests.extend([
+        declare("single", &[("x-single-active-consumer", "true")]),
+        basic(basic::AMQPMethod::Qos(basic::Qos { prefetch_count, global: false })),
+        basic(basic::AMQPMethod::Consume(consume)),
+    ]);
+    let mut client = Client::new(Protocol::Amqp);
+    client.send(&requests.concat(), usize::MAX);
+    let next = client.broker.connect(Protocol::Amqp, NEXT, ([127, 0, 0, 1], 1).into());
+    client.broker.receive(next, &requests.concat());
+    client.broker.begin_run(["1", "2", "3", "4", "5"].map(|name| given("single", name)));
+    while client.deliver().is_some() {}
+    stop(&mut client);
+    client.id = next;
+    let mut order = Vec::new();
+    for tag in 1..=5 {
+        let mut offers = client.broker.deliveries(NEXT);
+        let offer = if takes_newest { offers.pop().unwrap() } else { offers.remove(0) };
+        order.extend(client.broker.deliver(&[offer]).remove(0).messages);
+        client.send(&ack(tag), usize::MAX);
+    }
+    order
+}
+
+fn close_channel(client: &mut Client) {
+    let close = channel::Close { reply_code: 200, reply_text: "".into(), class_id: 0, method_id: 0 };
+    client.send(&method(AMQPClass::Channel(channel::AMQPMethod::Close(close))), usize::MAX);
+}
+
+#[test]
+fn a_clean_close_of_the_single_active_consumer_has_the_orders_of_rabbitmq_3_and_4() {
+    let cancel_and_close = |client: &mut Client| {
+        let cancel = basic::Cancel { consumer_tag: "tag".into(), nowait: true };
+        client.send(&basic(basic::AMQPMethod::Cancel(cancel)), usize::MAX);
+        close_channel(client);
+    };
+    let stop_process = |client: &mut Client| {
+        client.broker.announce_stop(PROCESS);
+        client.broker.end_process(PROCESS);
+    };
+    for stop in [cancel_and_close, stop_process] {
+        assert_eq!(order_after_takeover(1, stop, true), [2, 1, 3, 4, 5]);
+        assert_eq!(order_after_takeover(2, stop, true), [3, 4, 1, 2, 5]);
+        assert_eq!(order_after_takeover(2, stop, false), [1, 2, 3, 4, 5]);
+    }
+}
+
+#[test]
+fn a_channel_that_ends_without_a_cancel_keeps_the_order() {
+    assert_eq!(order_after_takeover(2, close_channel, true), [1, 2, 3, 4, 5]);
 }

@@ -5,6 +5,7 @@
 mod amqp;
 mod groups;
 mod kafka;
+mod keys;
 mod sqs;
 
 use std::time::{Duration, Instant};

@@ -10,6 +10,7 @@ mod attempts;
 mod brokers;
 mod cells;
 mod clues;
+mod copies;
 mod damage;
 mod effects;
 mod faults;
@@ -204,6 +205,7 @@ fn diagnoses(history: &History) -> Vec<(Option<Pattern>, Candidate)> {
     let all = (stuck::blocked_queue(history).map(named).into_iter())
         .chain(poison::poison_message(history).map(named))
         .chain(stuck::deadlock(history).map(named))
+        .chain(copies::handled_twice(history).map(named))
         .chain(first_damage.into_iter().map(named))
         .chain(rollback.take_if(|(_, follows_races)| !*follows_races).map(|(found, _)| named(found)))
         .chain(outages::causes(history).into_iter().map(named))

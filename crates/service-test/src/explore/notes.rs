@@ -11,8 +11,8 @@ use crate::analysis::explain::has_overlap;
 use crate::file::FaultKind;
 use crate::limits::{TRIES_MAX, waits};
 use crate::report::doubt::span;
-use crate::run::RequestId;
-use crate::run::Timing;
+use crate::run::record::Record;
+use crate::run::{Action, RequestId, Timing};
 use crate::world::World;
 
 /// Builds the report's notes for a search. The caller must mask secrets in them.
@@ -22,6 +22,7 @@ pub(super) fn of_search(evaluator: &RunEvaluator<'_>, attempt: &Attempt, verdict
     // An undecided verdict already lists the SQL error among its doubts.
     let sql_error = world.testbed.fleet.sql_error().into_iter().filter(|_| verdict != Verdict::Undecided);
     let mut notes: Vec<_> = sql_error.map(|(_, error)| error.to_string()).collect();
+    notes.extend(default_notes(world, attempt, verdict).into_iter().map(str::to_owned));
     notes
         .extend([world.notes(), world.system_notes(), time_notes(evaluator, &attempt.observations)].concat());
     let metrics = world.testbed.background().metrics.known().take(1);
@@ -179,6 +180,32 @@ fn memory_notes(evaluator: &RunEvaluator<'_>, has_finding: bool) -> Vec<String> 
     }
     if world.renews_tokens() {
         notes.push("Runs differed until the setup's requests were sent again before each run.".into());
+    }
+    notes
+}
+
+/// The notes on what the test tried without being asked, each with the line that switches it off.
+fn default_notes(world: &World, attempt: &Attempt, verdict: Verdict) -> Vec<&'static str> {
+    let mut notes = Vec::new();
+    if verdict == Verdict::Holds {
+        return notes;
+    }
+    let shown = attempt.findings.shown().map(|finding| &finding.judged.record);
+    let mut moves = shown.iter().flat_map(|record| record.moves());
+    if moves.any(|choice| matches!(choice.action, Action::CrashSender(_))) {
+        notes.push("If that sender never publishes a message twice, add deliveries = 1 to its [[message]].");
+    }
+    if shown.is_some_and(|record| record.variation().key_placement.is_some()) {
+        notes.push(
+            "This run put keys on different partitions that otherwise share one by chance. If they always share \
+             one, add partition = 0 to each [[message]].",
+        );
+    }
+    if world.file.has_faults() && !world.file.names_faults && shown.is_none_or(Record::has_fault) {
+        notes.push(
+            "The fault crash was tried, because a process consumes from a broker. To try no fault, add \
+             faults = [] at the top of the file.",
+        );
     }
     notes
 }

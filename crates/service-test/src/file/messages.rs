@@ -11,8 +11,8 @@ use crate::step::ids::LineNumber;
 /// A message with one of these keys goes to a broker.
 pub(crate) const DESTINATION_KEYS: [&str; 3] = ["topic", "queue", "exchange"];
 pub(crate) const BROKER_KEYS: [&str; 3] = ["routing_key", "key", "partition"];
-const HTTP_KEYS: [&str; 9] =
-    ["service", "path", "method", "form", "multipart", "sign", "status", "deliveries", "after_call"];
+const HTTP_KEYS: [&str; 8] =
+    ["service", "path", "method", "form", "multipart", "sign", "status", "after_call"];
 
 #[derive(Clone)]
 pub(crate) struct Topic {
@@ -32,6 +32,8 @@ pub(crate) struct Message {
     pub key: Option<String>,
     pub headers: Vec<(String, String)>,
     pub body: super::Body,
+    /// Whether its sender may publish it again after a crash, which `deliveries = 1` rules out.
+    pub may_repeat: bool,
 }
 
 #[derive(Clone)]
@@ -77,9 +79,15 @@ fn name(value: &Value<'_>) -> Result<String, ScriptError> {
 /// Parses a broker `[[message]]`. `captured` lists the setup's captures, which it may use as placeholders.
 pub(super) fn message(table: &Table<'_>, name: String, captured: &[String]) -> Result<Message, ScriptError> {
     if let Some(value) = HTTP_KEYS.iter().find_map(|key| table.get(key)) {
-        let advice =
-            if value.key == "deliveries" { "; the faults expire and crash make it come again" } else { "" };
-        return Err(value.error(format!("a message for a broker has no {}{advice}", value.key)));
+        return Err(value.error(format!("a message for a broker has no {}", value.key)));
+    }
+    let deliveries = table.get("deliveries");
+    if let Some(value) = &deliveries
+        && value.number(1..=1).is_err()
+    {
+        let cause = "a message for a broker can only have deliveries = 1, which says that its sender never \
+                     publishes it again; the faults expire and crash make it come again";
+        return Err(value.error(cause.into()));
     }
     let names: Vec<_> = captured.iter().map(String::as_str).collect();
     for value in ["key", "headers", "json", "body"].iter().filter_map(|key| table.get(key)) {
@@ -93,6 +101,7 @@ pub(super) fn message(table: &Table<'_>, name: String, captured: &[String]) -> R
         key: table.get("key").map(|value| value.scalar()).transpose()?,
         headers: table.pairs("headers")?.iter().map(header).collect::<Result<_, _>>()?,
         body: super::request::body(table)?,
+        may_repeat: deliveries.is_none(),
     })
 }
 

@@ -77,6 +77,7 @@ fn parts(top: &Top<'_>, folder: &Path, read: Read<'_>) -> Result<Parts, ScriptEr
         fingerprint: String::new(),
         setup_fingerprint: String::new(),
         faults: chosen(&top.items("faults")?, "fault", &FaultKind::ALL, FaultKind::name)?,
+        names_faults: top.get("faults").is_some(),
         preemptions: number("preemptions", 0..=STEPS_MAX)?,
         assume: chosen(&top.items("assume")?, "assumption", &Assumption::ALL, Assumption::name)?,
         ignore: each(&top.items("ignore")?, Value::located)?,

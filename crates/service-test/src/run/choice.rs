@@ -2,6 +2,7 @@
 
 use std::hash::Hash;
 
+use fake_brokers::Repeat;
 use schedule_search::{Kind, Move};
 
 use crate::file::FaultKind;
@@ -37,6 +38,8 @@ pub(crate) enum Action {
     CrashCaller(ProcessId),
     /// The commit goes through, and change data capture crashes after it has published the rows.
     CrashCdc(ChannelId),
+    /// The sender of a `[[message]]` crashes, and publishes it again.
+    CrashSender(Repeat),
     LoseResponse,
     LoseCall(ChannelId),
     Expire,
@@ -50,9 +53,11 @@ impl Action {
     /// The kind of fault that the action injects. None for an actor's own step.
     pub(crate) fn fault_kind(self) -> Option<FaultKind> {
         match self {
-            Self::Crash | Self::AutoCommitAndCrash | Self::CrashCdc(_) | Self::CrashCaller(_) => {
-                Some(FaultKind::Crash)
-            }
+            Self::Crash
+            | Self::AutoCommitAndCrash
+            | Self::CrashCdc(_)
+            | Self::CrashCaller(_)
+            | Self::CrashSender(_) => Some(FaultKind::Crash),
             Self::LoseResponse => Some(FaultKind::LostResponse),
             Self::LoseCall(_) => Some(FaultKind::LostCall),
             Self::Expire | Self::Pause(_) => Some(FaultKind::Expire),

@@ -40,6 +40,8 @@ impl Run<'_> {
     pub(super) async fn crash(&mut self, actor: ActorId) -> Result<(), Failure> {
         let was_answered = !self.state.is_worker(actor) && !self.state.is_in_flight(actor);
         self.state.add_step(actor, Fault::Crash { was_answered });
+        let process = self.state.place_of(actor);
+        self.state.testbed.brokers.change(|broker| broker.announce_stop(process.get()));
         self.restart(actor).await
     }
 

@@ -118,7 +118,7 @@ impl Record {
 
     /// Appends a step and returns its id.
     pub(super) fn add(&mut self, step: Step) -> StepId {
-        self.has_fault |= matches!(&step.body, StepBody::Fault(fault) if fault.is_injected());
+        self.has_fault |= step.body.is_injected_fault();
 
         self.move_of_step.push(self.moves.last_key().unwrap_or_default());
         self.steps.push_and_get_key(step)

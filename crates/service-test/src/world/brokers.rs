@@ -194,6 +194,7 @@ impl StandIns {
             };
             let mut draft = Draft::new(self.address_of(message), body.into());
             draft.name = Some(message.name.clone());
+            draft.may_repeat = message.may_repeat;
             draft.key = message.key.as_ref().map(|key| fill(key, variables).into());
             for (name, value) in &message.headers {
                 draft.headers.push((name.clone(), fill(value, variables).into()));

@@ -1,5 +1,6 @@
 //! Restores the saved state before a run, without closing the processes' database connections.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use fake_brokers::Broker;
@@ -8,7 +9,7 @@ use tokio::time::Instant;
 
 use super::router::{Mode, Owner, Router};
 use super::{Phase, Testbed, World};
-use crate::file::failure_at;
+use crate::file::{FaultKind, Parts, failure_at};
 use crate::limits::waits;
 use crate::report::doubt::Reason;
 use crate::step::ids::ProcessId;
@@ -213,7 +214,20 @@ impl World {
     fn begin_run(&mut self) {
         self.guard.note_run();
         self.testbed.router.background.has_news |= self.testbed.brokers.begin_run(&self.client.variables);
+        self.adopt_default_faults();
         self.testbed.fleet.clear_output();
         self.testbed.calls.borrow_mut().clear();
+    }
+
+    /// Gives a file without the key `faults` the fault `crash`, once a process consumes from a broker. Every
+    /// broker may deliver a message again, so runs without a redelivery would prove too little.
+    pub(crate) fn adopt_default_faults(&mut self) {
+        if self.file.names_faults || self.file.has_faults() {
+            return;
+        }
+        if self.cast.processes().any(|process| self.testbed.brokers.consumes(process)) {
+            self.file = Arc::new(Parts { faults: vec![FaultKind::Crash], ..Parts::clone(&self.file) });
+            self.testbed.file = Arc::clone(&self.file);
+        }
     }
 }

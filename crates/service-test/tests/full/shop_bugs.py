@@ -89,7 +89,8 @@ def declined(*on_decline: Step, by_consumer: bool = False) -> Table:
     """An order takes a unit, and then its payment is declined, in the request or in a consumer."""
     rest = [send("events")] if by_consumer else [PAY, *on_decline]
     stub = {"path": "/payments", "status": 402, "json": {}}
-    file = scripted(one(*RESERVE, *rest, values={"order": 1}), sql=SHOP, invariant=STOCK_ADDS_UP, stub=[stub])
+    buyer = one(*RESERVE, *rest, values={"order": 1})
+    file = scripted(buyer, sql=SHOP, invariant=STOCK_ADDS_UP, stub=[stub], faults=[])
     return file | ({"service": service(**AMQP), "worker": [consumer(PAY, *on_decline)]} if by_consumer else {})
 
 
@@ -130,21 +131,22 @@ def by_webhook(invariant: str, *handler: Step, deliveries: int = 1) -> Table:
 
 def by_queue(invariant: str, *handler: Step) -> Table:
     messages = [{"queue": "events", "json": event} for event in EVENTS]
-    return scripted(sql=SHOP, invariant=invariant, worker=[consumer(*handler, copies=2)], message=messages)
+    return scripted(sql=SHOP, invariant=invariant, worker=[consumer(*handler, copies=2)], message=messages, faults=[])
 
 
 def by_topic(routes: list[Table], invariant: str, *handler: Step, copies: int = 1) -> Table:
     """`routes` has the key or the partition of each event."""
-    messages = [{"topic": "events", "json": event, **route} for event, route in zip(EVENTS, routes, strict=True)]
+    routed = zip(EVENTS, routes, strict=True)
+    messages = [{"topic": "events", "json": event, "deliveries": 1, **route} for event, route in routed]
     workers = [consumer(*handler, broker=KAFKA, copies=copies)]
     topic = {"name": "events", "partitions": 2}
-    return scripted(sql=SHOP, invariant=invariant, worker=workers, message=messages, topic=[topic])
+    return scripted(sql=SHOP, invariant=invariant, worker=workers, message=messages, topic=[topic], faults=[])
 
 
 def poisoned(broker: dict[str, str], poison: str = '{"order": null}', **variables: object) -> Table:
     """No attempt can handle the first message, and a healthy one waits behind it."""
     place = {"topic" if broker == KAFKA else "queue": "events"}
-    messages = [place | {"body": body} for body in (poison, '{"order": 2}')]
+    messages = [place | {"body": body, "deliveries": 1} for body in (poison, '{"order": 2}')]
     workers = [consumer(IS_NEW_ORDER["sql"], broker=broker, copies=1, **variables)]
     is_handled = "select count(*) = 1 from orders"
     return scripted(sql=SHOP, invariant=is_handled, worker=workers, message=messages, faults=["crash"], preemptions=1)
@@ -163,5 +165,5 @@ def read_back(*read: Step, by_broker: bool = False) -> Table:
     buyer = session(request(*write, values={"order": 2}), request(*read), copies=1)
     poller = worker(transaction(need('delete from outbox returning id as "order"'), PROJECT))
     is_found = "select bool_and(status <> 404) from interleave.responses"
-    file = scripted(buyer, sql=SHOP, invariant=is_found, worker=[poller], allow_status=[503])
+    file = scripted(buyer, sql=SHOP, invariant=is_found, worker=[poller], allow_status=[503], faults=[])
     return file | ({"service": service(**AMQP), "worker": [consumer(PROJECT)]} if by_broker else {})

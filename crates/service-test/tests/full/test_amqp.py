@@ -28,6 +28,15 @@ class Pika(Shared.QueueConsumer):
     def test_one_consumer_gets_a_queue_in_order(self) -> None:
         self.assert_holds(self.credits("crash", messages=2, HANDLER="overwrite") | balance_is(10))
 
+    def test_next_single_active_consumer_may_get_a_later_message_first(self) -> None:
+        def file(*faults: str, copies: int) -> Table:
+            return self.credits(*faults, messages=2, copies=copies, HANDLER="overwrite", SINGLE="yes") | balance_is(10)
+
+        report = self.assert_found(file("crash", copies=2), 1, "stale-overwrite")
+        self.assertIn("closes cleanly", " ".join(report["notes"]))
+        self.assert_holds(file("crash", copies=1))
+        self.assert_holds(file(copies=2))
+
     def test_message_without_a_consumer_is_named(self) -> None:
         file = self.credits(copies=2)
         file["message"].append({"queue": "refunds", "json": credit(2)})
@@ -100,7 +109,7 @@ class Routing(ConsumerCase):
         messages = [
             {"exchange": "events", "routing_key": key, "json": credit(number)} for number, key in enumerate(keys, 1)
         ]
-        return {"worker": workers, "setup": {"sql": WALLET}, "message": messages}
+        return {"faults": [], "worker": workers, "setup": {"sql": WALLET}, "message": messages}
 
     def test_topic_exchange_routes_by_pattern(self) -> None:
         file = self.events("topic wallet.*", "topic #.credited", keys=("wallet.opened", "wallet.was.credited"))

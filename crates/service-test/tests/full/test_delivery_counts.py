@@ -45,6 +45,7 @@ class DeliveryCounts(ConsumerCase):
 def early_invoice(arguments: Table, **env: str) -> Table:
     env = AMQP | env | {"ARGUMENTS": json.dumps(arguments)}
     return QUICK | scripted(
+        faults=[],
         sql=INVOICES,
         invariant="select count(*) = 1 from invoice",
         worker=[{"name": "sink", "command": python("full/brokers/with_early_invoices.py"), "env": env}],

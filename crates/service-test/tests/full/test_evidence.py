@@ -108,6 +108,7 @@ def sink(broker: dict[str, str], **env: str) -> Table:
     readers = {source: {"QUEUE": source} for source in sources} if broker == SQS else {"sink": {}}
     command = python("python/with_two_sources.py")
     return scripted(
+        faults=[],
         sql=TABLES,
         invariant="select count(*) = 1 from invoice",
         worker=[{"name": name, "command": command, "env": broker | own | env} for name, own in readers.items()],
@@ -162,7 +163,7 @@ class OneQueue(FixCase):
         kinds = sorted(["customer", "invoice"], key=lambda kind: kind != first)
         clients = [one(send("events"), name=kind, values={"kind": kind}) for kind in kinds]
         keys: Table = {"service": service(**AMQP), "worker": [consumer(handler, copies=copies)], "preemptions": 1}
-        return scripted(*clients, sql=TABLES, invariant="select count(*) = 1 from invoice", **keys)
+        return scripted(*clients, sql=TABLES, invariant="select count(*) = 1 from invoice", faults=[], **keys)
 
     def test_early_message_is_stored(self) -> None:
         lock = "select pg_advisory_xact_lock(1)"

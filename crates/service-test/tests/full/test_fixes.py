@@ -1,6 +1,6 @@
 """Each fix that a report prints makes its test hold when it is followed."""
 
-from consumers import AMQP, WALLET, ConsumerCase, balance_is, rule
+from consumers import AMQP, KAFKA, WALLET, ConsumerCase, balance_is, republished, rule
 from harness import Table, python
 from proofs import QUICK, FixCase
 from queues import (
@@ -464,8 +464,8 @@ class Brokers(FixCase, ConsumerCase):
         return scripted(sql=sql, worker=workers, faults=["crash"], preemptions=1) | balance_is(1)
 
     def test_redelivery_and_early_ack(self) -> None:
-        fixed = self.credits("crash", HANDLER="add once")
-        self.assert_fixes("INBOX", self.credits("crash"), fixed)
+        fixed = republished(self.credits("crash", HANDLER="add once"))
+        self.assert_fixes("INBOX", republished(self.credits("crash")), fixed)
         self.assert_fixes("ACKNOWLEDGE_LAST", self.credits("crash", ACK="first"), fixed)
 
     def test_older_message(self) -> None:
@@ -484,3 +484,13 @@ class Brokers(FixCase, ConsumerCase):
         for file in (broken, fixed):
             file["setup"]["sql"] += "; create view total as select balance from wallet"
         self.assert_fixes("CONSUME_ONCE", broken | each_once, fixed | each_once)
+
+
+class Offsets(FixCase, ConsumerCase):
+    command = python("python/with_kafka_python.py")
+    broker = KAFKA
+
+    def test_duplicates_that_are_dropped_by_their_offset(self) -> None:
+        ways = [self.credits("crash", HANDLER="add once", IDENTIFIES_BY=field) for field in ("offset", "id")]
+        summary = self.assert_fixes("EVENT_ID", *map(republished, ways))
+        self.assertIn("receives the copy of", str(summary["lines"]))

@@ -94,6 +94,11 @@ class KafkaPython(Kafka.Consumer):
         file["message"] = [message | {"key": "wallet"} for message in file["message"]]
         self.assert_holds(file | {"topic": [{"name": "credits", "partitions": 2}]})
 
+    def test_keys_that_the_file_puts_into_one_partition_stay_there(self) -> None:
+        file = self.credits(messages=2, copies=2, HANDLER="read and write")
+        file["message"] = [message | {"key": message["name"], "partition": 0} for message in file["message"]]
+        self.assert_holds(file | {"topic": [{"name": "credits", "partitions": 2}]})
+
     def test_message_without_a_consumer_is_named(self) -> None:
         file = self.credits(copies=2)
         file["message"].append({"topic": "refunds", "json": credit(2)})

@@ -23,7 +23,7 @@ class Pauses(ConsumerCase):
 
     def early_credit(self, *faults: str, **env: str) -> Table:
         file = self.credits(*faults, HANDLER="add once", **env)
-        file["message"].append({"topic": "payments", "json": credit(1)})
+        file["message"].append({"topic": "payments", "json": credit(1), "deliveries": 1})
         return file | {"setup": {"sql": PAYMENTS}}
 
     def test_pause_until_the_payment_holds(self) -> None:

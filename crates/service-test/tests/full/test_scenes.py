@@ -117,7 +117,7 @@ class Scenes(FixCase):
             client = session(*(request(produce(key), values=event) for event in shop.EVENTS), copies=1)
             keys: Table = {"service": service(**KAFKA), "worker": [shop.consumer(SET_STATE, broker=KAFKA)]}
             topic = {"name": "events", "partitions": partitions}
-            return QUICK | scripted(client, sql=shop.SHOP, invariant=IS_SHIPPED, topic=[topic], **keys)
+            return QUICK | scripted(client, sql=shop.SHOP, invariant=IS_SHIPPED, topic=[topic], faults=[], **keys)
 
         [doubt] = self.report(UNDECIDED, "undecided", file("%(version)s", 2))["doubts"]
         [advised] = re.findall(r"partitions = (\d+)", doubt["message"])
@@ -131,7 +131,7 @@ class Scenes(FixCase):
             client = session(*(request(produce(key), values=one) for key, one in events), copies=1)
             tables: Table = {"service": service(**KAFKA), "worker": [shop.consumer(*handler, broker=KAFKA)]}
             topic = {"name": "events", "partitions": 2}
-            return QUICK | scripted(client, sql=shop.SHOP, invariant=IS_SHIPPED, topic=[topic], **tables)
+            return QUICK | scripted(client, sql=shop.SHOP, invariant=IS_SHIPPED, topic=[topic], faults=[], **tables)
 
         handler = [SET_STATE]
         # These two keys have different partitions, so one of them meets the default of the record without a key.

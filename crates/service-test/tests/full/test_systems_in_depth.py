@@ -215,7 +215,7 @@ class SchemaRegistry(ScriptedCase):
 
         message = {"topic": "credits", "json": {"id": "m1", "amount": 1}}
         file = {"worker": [program("encoder"), program("billing")], "setup": {"sql": WALLET}, "message": [message]}
-        self.assert_holds(file | balance_is(1))
+        self.assert_holds(file | balance_is(1) | {"faults": []})
         self.assert_broken(file | balance_is(1) | {"faults": ["crash"]})
 
 

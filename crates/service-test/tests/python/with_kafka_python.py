@@ -9,6 +9,7 @@ from wallet import ACK, connect, handle
 
 BROKERS = os.environ["KAFKA_BROKERS"]
 FORWARD = os.environ.get("FORWARD")
+IDENTIFIES_BY = os.environ.get("IDENTIFIES_BY", "id")
 
 database = connect()
 producer = KafkaProducer(bootstrap_servers=BROKERS, compression_type=FORWARD) if FORWARD else None
@@ -27,6 +28,8 @@ for message in consumer:
         commit()
     if producer:
         producer.send("credited", message.value).get()
+    elif IDENTIFIES_BY == "offset":
+        handle(database, json.loads(message.value) | {"id": f"{message.partition}:{message.offset}"})
     else:
         handle(database, json.loads(message.value))
     if ACK == "last":

@@ -1,4 +1,7 @@
-"""A consumer with pika. SCHEME changes that of its URL, and TRANSACTIONAL selects AMQP's transactions."""
+"""A consumer with pika.
+
+SCHEME changes that of its URL, TRANSACTIONAL selects AMQP's transactions, and SINGLE asks for a single active consumer.
+"""
 
 import json
 import os
@@ -29,6 +32,10 @@ url = os.environ["AMQP_URL"].replace("amqp", os.environ.get("SCHEME", "amqp"), 1
 channel = pika.BlockingConnection(pika.URLParameters(url)).channel()
 if "TRANSACTIONAL" in os.environ:
     channel.tx_select()
-channel.queue_declare("credits", durable=True)
+arguments = {}
+if "SINGLE" in os.environ:
+    channel.basic_qos(prefetch_count=1)
+    arguments["x-single-active-consumer"] = True
+channel.queue_declare("credits", durable=True, arguments=arguments)
 channel.basic_consume("credits", on_message, auto_ack=ACK == "auto")
 channel.start_consuming()

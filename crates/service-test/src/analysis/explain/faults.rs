@@ -46,7 +46,11 @@ fn may_hold_a_lease(history: &History, expiry: StepId) -> bool {
 
 /// Says what the fault in `step` did, as a clause that can begin a sentence.
 pub(super) fn describe(history: &History, step: StepId) -> String {
-    let StepBody::Fault(fault) = &history.steps[step].body else { return String::new() };
+    let fault = match &history.steps[step].body {
+        StepBody::Fault(fault) => fault,
+        StepBody::Broker(_) => return "A message's sender crashed and published it again".to_owned(),
+        _ => return String::new(),
+    };
     let name = history.crashed_service(step).unwrap_or_else(|| history.name(step));
     match fault {
         Fault::Crash { .. } => format!("{name} crashed"),
@@ -61,8 +65,7 @@ pub(super) fn describe(history: &History, step: StepId) -> String {
 
 /// The fallback explanation of a violation: names the injected fault and the last write or call before it.
 pub(crate) fn fault_alone(history: &History) -> Option<Candidate> {
-    let step =
-        history.steps.position(|step| matches!(&step.body, StepBody::Fault(fault) if fault.is_injected()))?;
+    let step = history.steps.position(|step| step.body.is_injected_fault())?;
     let event = describe(history, step);
     let before = struck_effects(history, step).into_iter().rfind(|effect| effect.commit < step);
     let after = history.effects.iter().find(|effect| effect.step > step);

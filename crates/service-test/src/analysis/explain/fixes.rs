@@ -79,6 +79,7 @@ impl<'a> Case<'_, 'a> {
             Pattern::OutOfSequence => {
                 ordering::common_key(self.history, self.cause).or(Some(registry::APPLY_IN_SEQUENCE))
             }
+            Pattern::SecondPublish => Some(registry::EVENT_ID),
             Pattern::NoCompensation => Some(registry::COMPENSATE),
             Pattern::LaggingView => Some(registry::READ_THE_SOURCE),
             Pattern::IgnoredRowCount if self.cause.kind == Some(CauseKind::LostUpdate) => {

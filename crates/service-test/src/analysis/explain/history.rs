@@ -141,7 +141,7 @@ impl<'a> History<'a> {
     }
 
     pub(crate) fn has_fault(&self) -> bool {
-        self.steps.iter().any(|step| matches!(&step.body, StepBody::Fault(fault) if fault.is_injected()))
+        self.steps.iter().any(|step| step.body.is_injected_fault())
     }
 
     /// Whether the step is a call, a publish, or a write that was committed.

@@ -57,6 +57,8 @@ pub(super) enum Pattern {
     OutOfSequence,
     NoCompensation,
     LaggingView,
+    /// A consumer did not recognize the copy of a message that its sender had published again.
+    SecondPublish,
 }
 
 impl Pattern {
@@ -85,6 +87,7 @@ impl Pattern {
             Self::EndlessClaim => "claim never released",
             Self::CallBeforeCommit => "call before the commit",
             Self::LockOrder => CauseKind::Deadlock.name(),
+            Self::SecondPublish => CauseKind::HandledTwice.name(),
             Self::NoCompensation => "missing compensation",
             Self::LaggingView => "read before the view was updated",
             Self::BlockedQueue | Self::PoisonMessage => "poison message",

@@ -75,7 +75,7 @@ pub(super) fn kind(body: &StepBody) -> StepKind {
         StepBody::Call(_) | StepBody::ServiceCall(_) | StepBody::ServiceAnswer(..) => StepKind::Call,
         StepBody::Broker(step) => match step.act {
             Act::Publish => StepKind::Call,
-            Act::Lose => StepKind::Fault,
+            Act::Lose | Act::Republish => StepKind::Fault,
             _ => StepKind::Statement,
         },
         StepBody::Response(_) => StepKind::Response,

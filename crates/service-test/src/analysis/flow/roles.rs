@@ -20,7 +20,7 @@ pub(crate) fn role_of(step: &Step) -> StepRole {
             Act::Assign => StepRole::GetPartitions,
             Act::Rejoin => StepRole::Rejoin,
             Act::Revoke => StepRole::GiveUpPartitions,
-            Act::Ack | Act::Requeue | Act::Reject | Act::Due => StepRole::Settle,
+            Act::Ack | Act::Requeue | Act::Reject | Act::Due | Act::Republish => StepRole::Settle,
         },
         StepBody::Fault(Fault::Crash { .. }) => StepRole::Crash,
         StepBody::Fault(Fault::Outage(outage)) => match **outage {

@@ -247,9 +247,12 @@ fn move_of(run: &Run<'_>, choice: &Choice, sessions: &mut Vec<String>) -> Move {
 fn describe(run: &Run<'_>, choice: &Choice) -> (StepKind, String) {
     let actor = choice.actor();
     let body = match choice.action {
-        Action::Send | Action::Respond | Action::Release(_) | Action::Repeat(_) | Action::Deliver(_) => {
-            run.preview(actor, choice.action)
-        }
+        Action::Send
+        | Action::Respond
+        | Action::Release(_)
+        | Action::Repeat(_)
+        | Action::Deliver(_)
+        | Action::CrashSender(_) => run.preview(actor, choice.action),
         Action::Poll(round) => return (StepKind::Statement, run.poll_text(round)),
         Action::DeliverBatch(..) | Action::DeliverWithNext(_) => {
             return (StepKind::Statement, "receive two messages at once".into());

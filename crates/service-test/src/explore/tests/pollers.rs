@@ -43,7 +43,7 @@ fn scheduler(handle: impl AsyncFn(&Process) + Clone + 'static) -> Case {
             publish(&process).await;
         }
     });
-    Case::new(JOB, CREDITED_ONCE, with_consumer(system, handle))
+    Case::new(JOB, CREDITED_ONCE, with_consumer(system, handle)).key("faults = []")
 }
 
 #[test]

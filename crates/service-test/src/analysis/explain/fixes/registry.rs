@@ -209,6 +209,13 @@ pub(crate) const INBOX: Fix =
         .recipe("inbox")
         .scene("second-delivery")
         .under_lock();
+pub(crate) const EVENT_ID: Fix = fix(
+    "use the event's own id, since the broker gives a copy a new offset or id. Record it under a unique key, \
+     in the transaction of its work, and skip a known id. Derive each idempotency key from it too.",
+)
+.recipe("inbox")
+.scene("relay-crash")
+.under_lock();
 pub(crate) const JOB_ONCE: Fix = fix(
     "a job runs again after its lease expires. Record the job's id under a unique key, in the transaction of \
      its work, and skip a known id. Make calls safe to repeat.",
