@@ -2,6 +2,7 @@
 
 mod body;
 mod caller;
+mod cookie_date;
 mod cookies;
 mod signature;
 

@@ -6,6 +6,7 @@ use hyper::{Uri, header};
 use time::OffsetDateTime;
 
 use super::Response;
+use super::cookie_date::expiry_of;
 use crate::limits::COOKIES_MAX;
 
 /// A session's cookie jar. Ignores `Secure` and `Domain`, since the service is local and uses plain HTTP.
@@ -35,7 +36,7 @@ impl Jar {
             set.path().filter(|path| path.starts_with('/')).unwrap_or_else(|| default_path(request_path));
         let is_expired = match set.max_age() {
             Some(age) => !age.is_positive(),
-            None => set.expires_datetime().is_some_and(|end| end <= OffsetDateTime::now_utc()),
+            None => expiry_of(line).is_some_and(|end| end <= OffsetDateTime::now_utc()),
         };
 
         let cookie = Cookie { name: set.name().into(), value: set.value().into(), path: path.into() };

@@ -64,6 +64,13 @@ fn an_expired_cookie_is_deleted() {
         ("Expires=Mon, 01 Jan 0001 00:00:00 GMT", false),
         ("Expires=Fri, 31 Dec 9999 23:59:59 GMT", true),
         ("Expires=Thu, 01 Jan 1970 00:00:00 GMT; Max-Age=60", true),
+        ("Expires=Thu, 01 Jan 1970 00:00:00 UTC", false),
+        ("Expires=Thu, 01 Jan 1970 00:00:00 -0000", false),
+        ("Expires=Thursday, 1-January-1970 0:0:0", false),
+        ("Expires=Thu Jan 01 1970 01:00:00 GMT+0100 (CET); Path=/", false),
+        ("Expires=Fri, 01 Jan 2100 00:00:00 UTC", true),
+        ("Expires=Mon, 30 Feb 1970 00:00:00 GMT", true),
+        ("Expires=Thu, 01 Jan 1970", true),
         ("Expires=soon", true),
     ] {
         let mut jar = Jar::default();
