@@ -2,6 +2,8 @@
 
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 pub(crate) mod connects;
+#[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
+mod datagrams;
 pub(crate) mod environment;
 mod family;
 #[cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
@@ -27,7 +29,7 @@ use tokio_util::sync::CancellationToken;
 pub(crate) use self::family::Activity;
 use self::family::Family;
 use self::sockets::Sockets;
-pub(crate) use self::sockets::{Peer, can_watch_sockets, is_of_our_user, is_redis_at};
+pub(crate) use self::sockets::{Peer, can_watch_sockets, is_of_our_user, is_redis_at, udp_sockets_at};
 use crate::limits::OUTPUT_BYTES_MAX;
 
 /// A shell script that runs `$0` beside a watchdog, which kills the process group when our pipe closes, even
@@ -64,8 +66,19 @@ pub(crate) trait Policy {
     /// Called when a command starts. Once the returned token is cancelled, all its `connect` calls fail.
     fn begin(&self) -> CancellationToken;
 
-    /// Decides a `connect` to `peer`. Also called for UDP sockets, but those are never redirected.
+    /// Decides a `connect` to `peer`, unless its socket is for UDP.
     fn decide(&self, peer: &Peer) -> Decision;
+
+    /// Whether datagrams may reach `peer`. Otherwise they are dropped, and their sender sees no error.
+    fn lets_datagram_pass(&self, peer: &Peer) -> bool;
+
+    fn note_dropped_datagram(&self, peer: Peer);
+
+    /// The address to which a UDP socket is connected in place of a `destination` that it must not reach.
+    fn datagram_sink(&self, destination: SocketAddr) -> io::Result<SocketAddr>;
+
+    /// Records that the socket on `source_port` was connected to a sink, and was meant for `destination`.
+    fn note_sunk_socket(&self, source_port: u16, destination: SocketAddr);
 
     /// Maps each fixed port that the command tries to bind to the port that it gets instead.
     fn moved_ports(&self) -> BTreeMap<u16, u16>;
@@ -108,6 +121,11 @@ impl Members {
     /// Whether one of the processes has the Unix socket at `path`, which is abstract or has no symbolic links.
     pub(crate) fn have_socket(&self, path: &Path) -> bool {
         sockets::is_bound_by(self.ids().into_iter(), path)
+    }
+
+    /// Whether one of the processes has the socket with this inode open.
+    pub(crate) fn have_inode(&self, inode: u64) -> bool {
+        self.ids().into_iter().flat_map(sockets::open_sockets).any(|(own, _)| own == inode)
     }
 
     /// The TCP ports on which the processes listen.

@@ -1,4 +1,5 @@
-//! Starts a command on Linux so that each of its `connect` calls blocks until a [`Policy`] decides it.
+//! Starts a command on Linux so that each of its `connect` calls blocks until a [`Policy`] decides it. The
+//! same goes for calls that send to an address: see [`datagrams`].
 //!
 //! To redirect, we connect a duplicate of the process's socket. Where duplicating is forbidden, as by
 //! Docker's default profile, we replace the socket. A call that cannot be inspected fails.
@@ -10,15 +11,15 @@ use std::ffi::OsStr;
 use std::fs::{self, File};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV6};
-use std::os::fd::{AsFd, RawFd};
+use std::os::fd::{AsFd, BorrowedFd, RawFd};
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::fs::FileExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::Stdio;
 use std::rc::Rc;
 use std::sync::OnceLock;
 
-use rustix::fs::{OFlags, fcntl_getfl};
+use rustix::fs::{OFlags, fcntl_getfl, fcntl_setfl};
 use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open};
 use socket2::{Domain, Socket, Type};
 use tokio::io::Interest;
@@ -26,12 +27,12 @@ use tokio::io::unix::AsyncFd;
 use tokio::process::{Child, Command};
 use tracing::debug;
 
-use super::seccomp::{Answer, Call, Listener};
+use super::seccomp::{Answer, Call, CallKind, Listener};
 use super::sockets::may_be_tcp;
-use super::{Decision, Peer, Policy, SideEffect};
+use super::{Decision, Peer, Policy, SideEffect, datagrams};
 
 /// The size of `sockaddr_storage`.
-const ADDRESS_BYTES_MAX: usize = 128;
+pub(super) const ADDRESS_BYTES_MAX: usize = 128;
 
 /// Checks once whether this system lets us intercept `connect`. The error says why not.
 pub(crate) fn support() -> Result<(), String> {
@@ -99,7 +100,9 @@ async fn supervise(listener: AsyncFd<Listener>, policy: Rc<dyn Policy>) {
             }
             Err(error) => return policy.note_failure(&error),
         };
-        if previous.replace(call).is_some_and(|previous| !call.follows(&previous)) {
+        let follows_interruption = previous.replace(call).is_some_and(|previous| !call.follows(&previous));
+        // Clients repeat an interrupted send at once, and it does no harm.
+        if follows_interruption && !matches!(call.kind, CallKind::Send(_)) {
             policy.note_side_effect(SideEffect::InterruptedCall);
         }
         let listener = listener.get_ref();
@@ -114,17 +117,25 @@ async fn supervise(listener: AsyncFd<Listener>, policy: Rc<dyn Policy>) {
 }
 
 fn decide(listener: &Listener, call: &Call, policy: &dyn Policy) -> io::Result<Answer> {
+    if let CallKind::Send(sending) = call.kind {
+        return datagrams::decide_send(call, sending, policy);
+    }
     let mut bytes = vec![0; call.address_bytes.min(ADDRESS_BYTES_MAX)];
     if File::open(format!("/proc/{}/mem", call.thread))?.read_exact_at(&mut bytes, call.address).is_err() {
         return Ok(Answer::Fail(libc::EFAULT));
     }
     let Some(peer) = peer_of(&bytes, call.thread) else { return Ok(Answer::Continue) };
-    if call.is_bind {
+    if call.kind == CallKind::Bind {
         return move_port(listener, call, family_of(&bytes) == Some(libc::AF_INET6), &peer, policy);
+    }
+    if let Peer::Tcp(destination) = peer
+        && let Some(domain) = datagrams::udp_domain(call)
+    {
+        return datagrams::decide_connect(listener, call, domain, destination, policy);
     }
     let decision = policy.decide(&peer);
     debug!(%peer, ?decision, "connection decided");
-    let descriptor = PathBuf::from(format!("/proc/{}/fd/{}", call.thread, call.socket));
+    let descriptor = call.descriptor();
     let (port, destination) = match (decision, peer) {
         (Decision::Refuse, _) => return Ok(Answer::Fail(libc::ECONNREFUSED)),
         (Decision::Redirect(port), Peer::Tcp(destination)) if may_be_tcp(&descriptor) => (port, destination),
@@ -142,7 +153,7 @@ fn decide(listener: &Listener, call: &Call, policy: &dyn Policy) -> io::Result<A
     let socket = copy.map_or_else(|| replacement(listener, call, is_v6), Ok)?;
     let answer = match connect(&socket, is_v6, port)? {
         // Report success, or a client may repeat `connect` and have its socket replaced again.
-        Answer::Fail(libc::EINPROGRESS) if is_replaced => Answer::Succeed,
+        Answer::Fail(libc::EINPROGRESS) if is_replaced => Answer::Return(0),
         answer => answer,
     };
     if let Some(source) = socket.local_addr()?.as_socket() {
@@ -159,7 +170,7 @@ fn move_port(
     asked: &Peer,
     policy: &dyn Policy,
 ) -> io::Result<Answer> {
-    let descriptor = PathBuf::from(format!("/proc/{}/fd/{}", call.thread, call.socket));
+    let descriptor = call.descriptor();
     let Peer::Tcp(asked) = asked else { return Ok(Answer::Continue) };
     let moved = policy.moved_ports().get(&asked.port()).copied().filter(|_| may_be_tcp(&descriptor));
     let address = match (asked.ip(), moved) {
@@ -173,7 +184,7 @@ fn move_port(
         .bind(&address.into())
         .err()
         .and_then(|error| error.raw_os_error())
-        .map_or(Answer::Succeed, Answer::Fail))
+        .map_or(Answer::Return(0), Answer::Fail))
 }
 
 fn family_of(address: &[u8]) -> Option<i32> {
@@ -181,7 +192,7 @@ fn family_of(address: &[u8]) -> Option<i32> {
 }
 
 /// Parses a `sockaddr`. `None` if it is too short, or not an IPv4, IPv6 or Unix address.
-fn peer_of(address: &[u8], thread: u32) -> Option<Peer> {
+pub(super) fn peer_of(address: &[u8], thread: u32) -> Option<Peer> {
     let port = || Some(u16::from_be_bytes(*address.get(2..)?.first_chunk()?));
     match family_of(address)? {
         libc::AF_INET => {
@@ -215,7 +226,7 @@ fn field(path: &str, name: &str, radix: u32) -> io::Result<i32> {
     value.ok_or_else(|| io::Error::other(format!("{path} lacks {name}")))
 }
 
-fn copy_of(thread: u32, descriptor: RawFd) -> io::Result<Socket> {
+pub(super) fn copy_of(thread: u32, descriptor: RawFd) -> io::Result<Socket> {
     let process = Pid::from_raw(field(&format!("/proc/{thread}/status"), "Tgid:", 10)?);
     let process = pidfd_open(process.ok_or(io::ErrorKind::NotFound)?, PidfdFlags::empty())?;
     Ok(pidfd_getfd(process, descriptor, PidfdGetfdFlags::empty())?.into())
@@ -234,14 +245,21 @@ fn is_registered_with_epoll(call: &Call) -> bool {
     })
 }
 
-/// Swaps a new socket into the caller's descriptor. Earlier socket options and epoll registrations are lost.
+/// Gives the caller a new TCP socket in place of its own.
 fn replacement(listener: &Listener, call: &Call, is_v6: bool) -> io::Result<Socket> {
-    let flags = field(&format!("/proc/{}/fdinfo/{}", call.thread, call.socket), "flags:", 8)?;
     let socket = Socket::new(if is_v6 { Domain::IPV6 } else { Domain::IPV4 }, Type::STREAM, None)?;
-    socket.set_nonblocking(flags & libc::O_NONBLOCK != 0)?;
     socket.set_tcp_nodelay(true)?;
-    listener.replace_socket(call, socket.as_fd(), flags & libc::O_CLOEXEC != 0)?;
+    take_place(listener, call, socket.as_fd())?;
     Ok(socket)
+}
+
+/// Swaps a new socket into the caller's descriptor. Earlier socket options and epoll registrations are lost.
+pub(super) fn take_place(listener: &Listener, call: &Call, socket: BorrowedFd<'_>) -> io::Result<()> {
+    let flags = field(&format!("/proc/{}/fdinfo/{}", call.thread, call.socket), "flags:", 8)?;
+    if flags & libc::O_NONBLOCK != 0 {
+        fcntl_setfl(socket, OFlags::NONBLOCK)?;
+    }
+    listener.replace_socket(call, socket, flags & libc::O_CLOEXEC != 0)
 }
 
 /// Connects `socket` to a loopback port without blocking, since this same thread must accept the connection.
@@ -257,8 +275,8 @@ fn connect(socket: &Socket, is_v6: bool, port: u16) -> io::Result<Answer> {
     let result = socket.connect(&SocketAddr::new(ip, port).into());
     socket.set_nonblocking(!is_blocking)?;
     Ok(match result.err().and_then(|error| error.raw_os_error()) {
-        None => Answer::Succeed,
-        Some(libc::EINPROGRESS) if is_blocking => Answer::Succeed,
+        None => Answer::Return(0),
+        Some(libc::EINPROGRESS) if is_blocking => Answer::Return(0),
         Some(code) => Answer::Fail(code),
     })
 }

@@ -1,4 +1,4 @@
-//! Bindings to seccomp's user notifications, with which we intercept `connect`; see seccomp_unotify(2).
+//! Bindings to seccomp's user notifications, with which we intercept socket calls; see seccomp_unotify(2).
 //!
 //! No crate offers them without the C library libseccomp, and the build needs no system library.
 #![expect(unsafe_code, reason = "neither std nor rustix has seccomp's notifications")]
@@ -6,6 +6,7 @@
 use std::io;
 use std::mem::offset_of;
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, FromRawFd, OwnedFd, RawFd};
+use std::path::PathBuf;
 
 use libc::{c_long, c_ulong, seccomp_data, seccomp_notif, sock_filter};
 use tokio::io::Interest;
@@ -17,19 +18,63 @@ const ARCHITECTURE: u32 = if cfg!(target_arch = "x86_64") { 0xc000_003e } else {
 /// Receives the system calls that one seccomp filter intercepts. Once it is closed, they fail with ENOSYS.
 pub(super) struct Listener(OwnedFd);
 
-/// An intercepted `connect` or `bind`, whose thread is blocked until we answer.
+/// An intercepted system call, whose thread is blocked until we answer.
 #[derive(Clone, Copy)]
 pub(super) struct Call {
     id: u64,
-    pub is_bind: bool,
+    pub kind: CallKind,
     pub thread: u32,
     pub socket: RawFd,
-    /// The pointer to the `sockaddr` argument, in the calling thread's memory.
+    /// The pointer to the `sockaddr` argument, in the calling thread's memory. 0 if the call has none.
     pub address: u64,
     pub address_bytes: usize,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum CallKind {
+    Connect,
+    Bind,
+    Send(Sending),
+}
+
+/// The arguments of a call that may send to an address. The pointers are into the calling thread's memory.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Sending {
+    /// `sendto`, with the size of its data.
+    To { bytes: u64 },
+    /// `sendmsg`, with the pointer to its `msghdr`.
+    Message { header: u64 },
+    /// `sendmmsg`, with the pointer to its array of `mmsghdr`.
+    Messages { headers: u64, count: usize },
+}
+
 impl Call {
+    fn of(notification: &seccomp_notif) -> Self {
+        let [socket, second, third, _, fifth, sixth] = notification.data.args;
+        let (kind, address, address_bytes) = match c_long::from(notification.data.nr) {
+            libc::SYS_bind => (CallKind::Bind, second, third),
+            libc::SYS_sendto => (CallKind::Send(Sending::To { bytes: third }), fifth, sixth),
+            libc::SYS_sendmsg => (CallKind::Send(Sending::Message { header: second }), 0, 0),
+            libc::SYS_sendmmsg => {
+                (CallKind::Send(Sending::Messages { headers: second, count: third as u32 as usize }), 0, 0)
+            }
+            _ => (CallKind::Connect, second, third),
+        };
+        Self {
+            id: notification.id,
+            kind,
+            thread: notification.pid,
+            socket: socket as RawFd,
+            address,
+            address_bytes: address_bytes as u32 as usize,
+        }
+    }
+
+    /// The path of the call's socket in `/proc`.
+    pub(super) fn descriptor(&self) -> PathBuf {
+        format!("/proc/{}/fd/{}", self.thread, self.socket).into()
+    }
+
     /// Whether this call directly follows `earlier`. A gap in the ids means that a signal interrupted a call.
     pub(super) fn follows(&self, earlier: &Self) -> bool {
         self.id == earlier.id.wrapping_add(1)
@@ -39,7 +84,8 @@ impl Call {
 pub(super) enum Answer {
     /// The kernel executes the system call unchanged.
     Continue,
-    Succeed,
+    /// The system call is not executed, and succeeds with this result.
+    Return(u64),
     Fail(i32),
 }
 
@@ -47,18 +93,29 @@ fn checked(result: impl Into<c_long>) -> io::Result<c_long> {
     Some(result.into()).filter(|result| *result >= 0).ok_or_else(io::Error::last_os_error)
 }
 
-/// Builds the BPF filter that intercepts `connect`, and optionally `bind`. The filter also denies io_uring,
-/// which could connect unseen; its users then fall back to epoll.
-fn program(reports_bind: bool) -> [sock_filter; 10] {
+/// Builds the BPF filter that intercepts `connect`, the calls that may send to an address, and optionally `bind`.
+/// The filter also denies io_uring, which could connect unseen; its users then fall back to epoll.
+fn program(reports_bind: bool) -> [sock_filter; 19] {
     let instruction = |code: u32, k: u32, jt: u8, jf: u8| sock_filter { code: code as u16, jt, jf, k };
     let load = |offset: usize| instruction(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, offset as u32, 0, 0);
     let skip_unless = |value: u32, count: u8| instruction(libc::BPF_JMP | libc::BPF_JEQ, value, 0, count);
     let end = |action: u32| instruction(libc::BPF_RET, action, 0, 0);
+    // The low half of the sixth argument of `sendto`. It is 0 for `send`, which has no address.
+    let address_length = offset_of!(seccomp_data, args) + 5 * size_of::<u64>();
     [
         load(offset_of!(seccomp_data, arch)),
-        skip_unless(ARCHITECTURE, 7),
+        skip_unless(ARCHITECTURE, 16),
         load(offset_of!(seccomp_data, nr)),
         skip_unless(libc::SYS_connect as u32, 1),
+        end(libc::SECCOMP_RET_USER_NOTIF),
+        skip_unless(libc::SYS_sendmsg as u32, 1),
+        end(libc::SECCOMP_RET_USER_NOTIF),
+        skip_unless(libc::SYS_sendmmsg as u32, 1),
+        end(libc::SECCOMP_RET_USER_NOTIF),
+        skip_unless(libc::SYS_sendto as u32, 4),
+        load(address_length),
+        skip_unless(0, 1),
+        end(libc::SECCOMP_RET_ALLOW),
         end(libc::SECCOMP_RET_USER_NOTIF),
         skip_unless(libc::SYS_bind as u32, 1),
         end(if reports_bind { libc::SECCOMP_RET_USER_NOTIF } else { libc::SECCOMP_RET_ALLOW }),
@@ -118,15 +175,7 @@ impl Listener {
         let mut notification = seccomp_notif { id: 0, pid: 0, flags: 0, data };
         // SAFETY: this request fills a `seccomp_notif`.
         checked(unsafe { libc::ioctl(poll.fd, libc::SECCOMP_IOCTL_NOTIF_RECV, &mut notification) })?;
-        let [socket, address, length, ..] = notification.data.args;
-        Ok(Some(Call {
-            id: notification.id,
-            is_bind: c_long::from(notification.data.nr) == libc::SYS_bind,
-            thread: notification.pid,
-            socket: socket as RawFd,
-            address,
-            address_bytes: length as u32 as usize,
-        }))
+        Ok(Some(Call::of(&notification)))
     }
 
     /// Whether the caller is still blocked in `call`, which proves that its thread id was not reused.
@@ -156,19 +205,20 @@ impl Listener {
 
     /// Whether the kernel supports [`Self::replace_socket`]: if so, a dummy call fails with ENOENT.
     pub(crate) fn can_replace_sockets(&self) -> bool {
-        let none = Call { id: 0, is_bind: false, thread: 0, socket: 0, address: 0, address_bytes: 0 };
+        let none =
+            Call { id: 0, kind: CallKind::Connect, thread: 0, socket: 0, address: 0, address_bytes: 0 };
         let result = self.replace_socket(&none, self.0.as_fd(), false);
         result.is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
     }
 
     /// Unblocks an intercepted call with `answer`. Ignores errors, since the thread may have been killed.
     pub(super) fn answer(&self, call: &Call, answer: Answer) {
-        let (error, flags) = match answer {
-            Answer::Continue => (0, libc::SECCOMP_USER_NOTIF_FLAG_CONTINUE as u32),
-            Answer::Succeed => (0, 0),
-            Answer::Fail(code) => (-code, 0),
-        };
-        let mut response = libc::seccomp_notif_resp { id: call.id, val: 0, error, flags };
+        let mut response = libc::seccomp_notif_resp { id: call.id, val: 0, error: 0, flags: 0 };
+        match answer {
+            Answer::Continue => response.flags = libc::SECCOMP_USER_NOTIF_FLAG_CONTINUE as u32,
+            Answer::Return(result) => response.val = result.cast_signed(),
+            Answer::Fail(code) => response.error = -code,
+        }
         // SAFETY: this request takes a `seccomp_notif_resp`.
         unsafe { libc::ioctl(self.0.as_raw_fd(), libc::SECCOMP_IOCTL_NOTIF_SEND, &mut response) };
     }

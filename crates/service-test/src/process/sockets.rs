@@ -17,11 +17,13 @@ const ESTABLISHED: u8 = 1;
 const SYN_SENT: u8 = 2;
 const LISTEN: u8 = 10;
 const TCP_TABLES: [&str; 2] = ["/proc/net/tcp", "/proc/net/tcp6"];
+/// These have the columns of [`TCP_TABLES`].
+const UDP_TABLES: [&str; 2] = ["/proc/net/udp", "/proc/net/udp6"];
 
 /// The other end of a connection.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Peer {
-    /// A TCP address. IPv4-mapped IPv6 addresses are normalized to IPv4.
+    /// A TCP address, or the UDP address of a datagram. IPv4-mapped IPv6 addresses are normalized to IPv4.
     Tcp(SocketAddr),
     /// The path of a Unix socket. An abstract name starts with `@`.
     Unix(PathBuf),
@@ -117,7 +119,7 @@ pub(crate) fn can_watch_sockets() -> bool {
 }
 
 /// The inode and the `/proc/PID/fd` path of each socket that a process has open.
-fn open_sockets(process: i32) -> impl Iterator<Item = (u64, PathBuf)> {
+pub(super) fn open_sockets(process: i32) -> impl Iterator<Item = (u64, PathBuf)> {
     let entries = fs::read_dir(format!("/proc/{process}/fd")).into_iter().flatten().flatten();
     entries.filter_map(|entry| {
         let target = fs::read_link(entry.path()).ok()?;
@@ -180,10 +182,25 @@ pub(super) fn is_bound_by(mut processes: impl Iterator<Item = i32>, path: &Path)
     })
 }
 
+/// The inodes of the UDP sockets that may receive a datagram to `address`, which is one of this machine's.
+pub(crate) fn udp_sockets_at(address: SocketAddr) -> Vec<u64> {
+    let text = UDP_TABLES.map(|table| fs::read_to_string(table).unwrap_or_default()).concat();
+    let may_receive = |socket: &Tcp| {
+        let ips = [socket.local.ip(), address.ip()];
+        socket.local.port() == address.port() && (ips[0] == ips[1] || ips.iter().any(IpAddr::is_unspecified))
+    };
+    text.lines().filter_map(Tcp::parse).filter(may_receive).map(|socket| socket.inode).collect()
+}
+
+/// The kernel's name for the protocol of the socket at a path in `/proc/PID/fd`, such as `TCP` or `UDPv6`.
+pub(super) fn protocol_of(descriptor: &Path) -> Option<String> {
+    let mut name = [0; 32];
+    rustix::fs::getxattr(descriptor, "system.sockprotoname", &mut name[..]).ok()?;
+    Some(String::from_utf8_lossy(&name).trim_end_matches('\0').to_owned())
+}
+
 pub(super) fn may_be_tcp(descriptor: &Path) -> bool {
-    let mut protocol = [0; 32];
-    let is_known = rustix::fs::getxattr(descriptor, "system.sockprotoname", &mut protocol[..]).is_ok();
-    !is_known || protocol.starts_with(b"TCP") || protocol.starts_with(b"MPTCP")
+    protocol_of(descriptor).is_none_or(|name| name.starts_with("TCP") || name.starts_with("MPTCP"))
 }
 
 impl Tcp {

@@ -4,6 +4,7 @@
 //! `--no-guard`. The guard then rewrites the environment variables that name the user's servers, and monitors the
 //! processes' sockets. Without `/proc` it cannot monitor either, and both the first notice and the verdict say so.
 
+mod dropped;
 mod hints;
 mod redirect;
 mod refusals;
@@ -12,7 +13,9 @@ mod sockets;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
+use std::rc::Rc;
 
+use dropped::DroppedDatagrams;
 pub(crate) use redirect::Redirector;
 use refusals::{Refusal, Refusals};
 
@@ -85,6 +88,7 @@ pub(crate) struct Guard {
     ignored: Vec<(String, Server)>,
     cast: Cast,
     seen: RefCell<Seen>,
+    dropped: Rc<DroppedDatagrams>,
 }
 
 #[derive(Default)]
@@ -95,6 +99,8 @@ struct Seen {
     passing: BTreeSet<Peer>,
     /// Local addresses on which no process under test listens. Cached, because the lookup takes milliseconds.
     foreign: BTreeSet<SocketAddr>,
+    /// Whether each UDP socket, by its inode, belongs to a process under test. Cached like `foreign`.
+    own_udp_sockets: BTreeMap<u64, bool>,
     /// Destinations whose clients sent nothing at first, as in protocols where the server speaks first.
     silent: BTreeSet<SocketAddr>,
     /// The connections to external servers, as pairs of process and peer.
@@ -144,6 +150,7 @@ impl Guard {
                 .collect(),
             cast: cast.clone(),
             seen: RefCell::default(),
+            dropped: Rc::default(),
         }
     }
 
@@ -158,6 +165,7 @@ impl Guard {
             ignored: Vec::new(),
             cast: cast.clone(),
             seen: RefCell::default(),
+            dropped: Rc::default(),
         }
     }
 
@@ -354,11 +362,11 @@ impl Guard {
         self.refused(|_| true).map(hint).unwrap_or_default()
     }
 
-    /// The refused addresses, which a report must show even if they are the value of a variable.
+    /// The addresses of refused connections and dropped datagrams, which a report must show even if they are the value of a variable.
     pub(crate) fn refused_addresses(&self) -> Vec<String> {
         let seen = self.seen.borrow();
         let spellings = |refusal: &Refusal| [Some(refusal.to_string()), refusal.host.clone()];
-        seen.refusals.iter().flat_map(spellings).flatten().collect()
+        seen.refusals.iter().flat_map(spellings).flatten().chain(self.dropped.addresses()).collect()
     }
 
     fn refused(&self, is_wanted: impl Fn(&Refusal) -> bool) -> Option<Refused> {
@@ -417,6 +425,7 @@ impl Guard {
                     refused.clause
                 )
             }),
+            self.dropped.note(),
             self.is_blind().then(|| {
                 "No connection was watched, so the processes may have used and changed your own servers."
                     .to_owned()

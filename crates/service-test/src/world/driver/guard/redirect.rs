@@ -14,12 +14,14 @@
 //! command is `build`. Any other destination never sees a connection.
 //!
 //! The first bytes decide, and not the port, because development servers listen anywhere.
+//!
+//! A datagram reaches DNS and what is reachable. Any other is dropped: see [`super::dropped`].
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap};
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -28,10 +30,10 @@ use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use super::refusals::Refusal;
-use super::{Guard, is_local, sockets};
+use super::{Guard, Seen, is_local, sockets};
 use crate::limits::{CACHED_MAX, CONNECTIONS_MAX};
 use crate::process::environment::ServerKind;
-use crate::process::{Decision, Peer, Policy, SideEffect};
+use crate::process::{Decision, Peer, Policy, SideEffect, udp_sockets_at};
 use crate::transport::sniff::{Opening, host_of, opening_of};
 use crate::transport::{Event, Ports, Reporter};
 use crate::world::driver::servers::Servers;
@@ -80,6 +82,12 @@ fn key_of(source: SocketAddr) -> (IpAddr, u16) {
 /// Whether `address` is one of this machine's, such as the one that its host name resolves to.
 fn is_of_this_machine(address: SocketAddr) -> bool {
     is_local(address) || UdpSocket::bind((address.ip(), 0)).is_ok()
+}
+
+/// The path of a Unix socket without symbolic links. `None` if it does not exist.
+fn real_path(socket: &Path) -> Option<PathBuf> {
+    let is_abstract = socket.as_os_str().as_encoded_bytes().starts_with(b"@");
+    if is_abstract { Some(socket.to_owned()) } else { socket.canonicalize().ok() }
 }
 
 impl Redirector {
@@ -174,15 +182,39 @@ impl Redirector {
         Refusal { process, peer, host: None, is_in_run: self.guard().is_in_run(process), is_silent: false }
     }
 
+    /// Whether a Unix socket is the system's, or that of a process under test. `real` has no symbolic links.
+    fn is_safe_socket(&self, real: &Path, peer: &Peer) -> bool {
+        let guard = self.guard();
+        let is_own = || guard.seen.borrow().starts.values().any(|(_, members)| members.have_socket(real));
+        let is_safe = sockets::is_of_system(real) || is_own();
+        if is_safe {
+            guard.let_pass(peer.clone());
+        }
+        is_safe
+    }
+
+    /// Whether a datagram to `address` reaches processes under test, and nothing else.
+    fn is_own_udp_port(&self, address: SocketAddr) -> bool {
+        if address.ip().is_multicast() || !is_of_this_machine(address) {
+            return false;
+        }
+        let Seen { starts, own_udp_sockets, .. } = &mut *self.guard().seen.borrow_mut();
+        if own_udp_sockets.len() >= CACHED_MAX {
+            own_udp_sockets.clear();
+        }
+        let is_own = |inode: u64| {
+            let look_up = || starts.values().any(|(_, members)| members.have_inode(inode));
+            *own_udp_sockets.entry(inode).or_insert_with(look_up)
+        };
+        let receivers = udp_sockets_at(address);
+        !receivers.is_empty() && receivers.into_iter().all(is_own)
+    }
+
     fn decide_socket(&self, path: &Path, peer: &Peer) -> Decision {
         let guard = self.guard();
-        let is_abstract = path.as_os_str().as_encoded_bytes().starts_with(b"@");
-        let real = if is_abstract { Ok(path.to_owned()) } else { path.canonicalize() };
         // The kernel refuses a socket that does not exist.
-        let Ok(real) = real else { return Decision::Allow };
-        let is_own = guard.seen.borrow().starts.values().any(|(_, members)| members.have_socket(&real));
-        if is_own || sockets::is_of_system(&real) {
-            guard.let_pass(peer.clone());
+        let Some(real) = real_path(path) else { return Decision::Allow };
+        if self.is_safe_socket(&real, peer) {
             return Decision::Allow;
         }
         let named = || guard.servers.server_of(peer).map(|(kind, _)| kind);
@@ -343,6 +375,31 @@ impl Policy for Redirector {
             Peer::Unix(_) if self.guard().seen.borrow().passing.contains(peer) => Decision::Allow,
             Peer::Unix(path) => self.decide_socket(path, peer),
         }
+    }
+
+    fn lets_datagram_pass(&self, peer: &Peer) -> bool {
+        let guard = self.guard();
+        if self.is_build.get() || guard.is_ours(peer) || guard.is_ignored(peer) {
+            return true;
+        }
+        match peer {
+            Peer::Tcp(address) => matches!(address.port(), 0 | DNS_PORT) || self.is_own_udp_port(*address),
+            Peer::Unix(_) if guard.seen.borrow().passing.contains(peer) => true,
+            // The kernel refuses a socket that does not exist.
+            Peer::Unix(path) => real_path(path).is_none_or(|real| self.is_safe_socket(&real, peer)),
+        }
+    }
+
+    fn note_dropped_datagram(&self, peer: Peer) {
+        self.guard().dropped.add(peer);
+    }
+
+    fn datagram_sink(&self, destination: SocketAddr) -> io::Result<SocketAddr> {
+        self.guard().dropped.sink(destination)
+    }
+
+    fn note_sunk_socket(&self, source_port: u16, destination: SocketAddr) {
+        self.guard().dropped.note_sunk_socket(source_port, destination);
     }
 
     fn moved_ports(&self) -> BTreeMap<u16, u16> {
