@@ -40,6 +40,7 @@ pub use explore::stepper::Stepper;
 pub use explore::triggers::TriggerKind;
 use explore::{explore, with_world};
 pub use file::{FILE_BYTES_MAX, TestFile};
+pub use report::secrets::{find_secrets, is_named_secret};
 pub use report::{
     Bound, ChangeKind, ChangedCell, ChangedRow, Details, EXIT_INVARIANT, Flow, FlowChange, FlowEvent,
     FlowNode, Method, Move, NodeKind, Output, Replayed, STATUS_INVARIANT, STATUSES_INVARIANT,

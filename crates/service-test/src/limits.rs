@@ -101,6 +101,12 @@ pub(crate) const CACHE_FOLDER_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 pub(crate) const CACHE_KEY_FILES_MAX: usize = 100_000;
 /// The maximum number of project paths scanned to detect files that the setup wrote.
 pub(crate) const PROJECT_FILES_MAX: usize = 1_000_000;
+/// The largest SQLite file of the project that is copied aside before a test.
+pub(crate) const SQLITE_FILE_BYTES_MAX: u64 = 64 * 1024 * 1024;
+/// The maximum number of SQLite files that are copied aside.
+pub(crate) const SQLITE_FILES_MAX: usize = 100;
+/// The maximum number of a project's paths that are searched for SQLite files.
+pub(crate) const SQLITE_SEARCH_PATHS_MAX: usize = 100_000;
 /// The longest statement to parse, in tokens. A longer one is assumed to read every row of its tables.
 pub(crate) const PARSED_TOKENS_MAX: usize = 20_000;
 /// The maximum nesting depth of parentheses and subqueries when parsing SQL.

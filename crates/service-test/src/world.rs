@@ -26,6 +26,7 @@ pub(crate) mod router;
 mod saved;
 mod seeding;
 mod setup;
+mod sqlite_copies;
 mod standbys;
 mod study;
 mod testbed;
@@ -44,6 +45,7 @@ pub(crate) use router::Phase;
 use saved::{QueuedWork, TimedRows};
 use seeding::Remarks;
 use sql_check::{Failure, ScriptError};
+use sqlite_copies::SqliteCopies;
 pub(crate) use study::Study;
 pub(crate) use testbed::{Judgement, Testbed};
 use tokio::time::Instant;
@@ -65,6 +67,7 @@ pub(crate) struct World {
     pub guard: Rc<Guard>,
     pub secrets: Secrets,
     remarks: Remarks,
+    sqlite_copies: SqliteCopies,
     /// Problems with the setup that make the test inconclusive even if every run passes.
     pub doubts: Doubts,
     pub renewal: Renewal,
@@ -87,17 +90,19 @@ pub(crate) struct World {
 impl World {
     /// Creates the scratch databases and opens the proxies' ports. Always call [`Self::close`] afterwards.
     pub(crate) async fn open(file: Arc<Parts>, options: &Options) -> Result<Self, Failure> {
+        let sqlite_copies = SqliteCopies::make(&file)?;
         let cast = Cast::of(&file);
         let links = Links::new(&cast, start_brokers(&file));
         let driver = Driver::open(&file, options, &cast, &links).await?;
         if let Some((notify, exceptions)) = options.on_notice.as_ref().zip(driver.guard.exception_notice()) {
             notify(exceptions);
         }
-        Ok(Self::new(file, options, links, driver))
+        Ok(Self { sqlite_copies, ..Self::new(file, options, links, driver) })
     }
 
     pub(crate) fn new(file: Arc<Parts>, options: &Options, links: Links, driver: Driver) -> Self {
-        let (cast, mut secrets) = (Cast::of(&file), Secrets::of(&file));
+        let cast = Cast::of(&file);
+        let mut secrets = Secrets::of(&file, Rc::clone(&links.calls.tokens));
         for password in &driver.passwords {
             secrets.add(password);
         }
@@ -113,6 +118,7 @@ impl World {
                 file.settle.unwrap_or(options.grace),
             ),
             remarks: Remarks::default(),
+            sqlite_copies: SqliteCopies::default(),
             doubts: Doubts::default(),
             renewal: Renewal::default(),
             ready_since: Instant::now(),
@@ -136,6 +142,13 @@ impl World {
         for process in self.cast.processes_with_setup() {
             self.testbed.router.close(process);
         }
+        // A test that fails or is cancelled has no report, and a process may write to a file as it ends.
+        for note in self.sqlite_copies.remaining_notes() {
+            match &self.options.on_notice {
+                Some(notify) => notify(&note),
+                None => self.remarks.warnings.push(note),
+            }
+        }
         self.remarks.warnings.extend(self.testbed.database.close().await);
         self.remarks.warnings
     }
@@ -156,9 +169,10 @@ impl World {
         }
     }
 
-    /// The report's notes about the connection guard, the setup and the simulated brokers.
+    /// The report's notes about changed SQLite files, the connection guard, the setup and the simulated brokers.
     pub(crate) fn notes(&self) -> Vec<String> {
         [
+            self.sqlite_copies.notes(),
             self.guard.notes(self.has_failed_by_refusal),
             self.remarks.notes.clone(),
             self.testbed.brokers.notes(),
@@ -181,11 +195,12 @@ impl World {
         failure
     }
 
-    /// The secrets to mask in errors, doubts and notes, which must be able to name a refused address.
+    /// The secrets to mask in errors, doubts and notes, which must be able to name a refused address and a
+    /// changed file.
     pub(crate) fn secrets_of_messages(&self) -> Secrets {
         let mut secrets = self.secrets.clone();
-        for address in self.guard.refused_addresses() {
-            secrets.forget(&address);
+        for name in [self.guard.refused_addresses(), self.sqlite_copies.named_paths()].concat() {
+            secrets.forget(&name);
         }
         secrets
     }

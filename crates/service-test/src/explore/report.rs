@@ -105,6 +105,14 @@ impl<'a> Report<'a> {
 
     fn outline(&self, evaluator: &RunEvaluator<'_>, sampled: Option<&Sampled>) -> sql_check::Report {
         let (world, attempt, verdict) = (evaluator.world(), self.attempt, self.verdict);
+        let mut notes = if let Some(sampled) = sampled {
+            sampled.notes(world, &attempt.findings, verdict)
+        } else {
+            let mut notes = notes::of_search(evaluator, attempt, verdict);
+            let slowest_wait = evaluator.runner.timing.delays.advice(self.budget.elapsed());
+            notes.extend(slowest_wait.filter(|_| verdict != Verdict::Broken));
+            notes
+        };
         let mut secrets = world.secrets_of_messages();
         if let Some(serial) = evaluator.serial_run() {
             secrets.learn_names(serial.steps());
@@ -114,17 +122,9 @@ impl<'a> Report<'a> {
         for doubt in doubts.iter_mut() {
             secrets.mask(&mut doubt.message);
         }
-        let notes = if let Some(sampled) = sampled {
-            sampled.notes(world, &attempt.findings, verdict)
-        } else {
-            let mut notes = notes::of_search(evaluator, attempt, verdict);
-            let slowest_wait = evaluator.runner.timing.delays.advice(self.budget.elapsed());
-            notes.extend(slowest_wait.filter(|_| verdict != Verdict::Broken));
-            for note in notes.iter_mut() {
-                secrets.mask(note);
-            }
-            notes
-        };
+        for note in &mut notes {
+            secrets.mask(note);
+        }
         let first_doubt = doubts.first().map(|doubt| format!("of line {}: {}", doubt.line, doubt.message));
         let cut_short = (verdict == Verdict::Broken && (sampled.is_some() || attempt.pending() > 0))
             .then(|| "the search stops at the first counterexample".to_owned());

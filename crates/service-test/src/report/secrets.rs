@@ -2,12 +2,14 @@
 //!
 //! - A known value is masked wherever it appears: also escaped for JSON, SQL or a URL, and also if it was cut off.
 //!   A name with the same spelling stays readable: see [`namesakes`].
+//! - A random-looking token that a process sends to `{{outside}}` is masked by its source: see [`origins`].
 //! - Any other is masked by its shape, by the name before it, or by the name of its column.
 //! - A value that a run produced gets a number, so that a reader can tell which are equal.
 
 mod literals;
 mod names;
 mod namesakes;
+mod origins;
 mod shapes;
 mod sources;
 
@@ -20,6 +22,7 @@ use serde_json::Value as Json;
 use sql_check::{Ending, Step};
 use text::{clip_to, one_line};
 
+use self::origins::Origins;
 use crate::limits::{SECRETS_LEARNED_MAX, TEXT_CHARACTERS_MAX};
 use crate::step::commands::{Command, Key};
 use crate::step::rows::RowChange;
@@ -48,6 +51,7 @@ pub(crate) struct Secrets {
     namesakes: BTreeSet<String>,
     /// The highest number given to a `Mask::Numbered` so far.
     numbered: usize,
+    origins: Origins,
 }
 
 /// The placeholder shown instead of a secret: `***`, `***1` or `{{name}}`.
@@ -131,7 +135,8 @@ impl Secrets {
         self.learn_names(steps);
         for step in steps {
             let attempt = step.outage().map(step::Outage::attempt);
-            match attempt.as_ref().unwrap_or(&step.body) {
+            let body = attempt.as_ref().unwrap_or(&step.body);
+            match body {
                 StepBody::Request(http)
                 | StepBody::Call(http)
                 | StepBody::ServiceCall(http)
@@ -168,6 +173,7 @@ impl Secrets {
                     | Fault::CdcCrash,
                 ) => {}
             }
+            self.learn_origins(body);
         }
     }
 
@@ -265,8 +271,8 @@ impl Secrets {
     /// Replaces every secret in `text` with its mask. Idempotent.
     pub(crate) fn mask(&self, text: &mut String) {
         let known = text.char_indices().filter_map(|(start, _)| self.known_at(text, start));
-        let mut found: Vec<_> =
-            known.chain(shapes::find(text).into_iter().map(|span| (span, &Mask::Plain))).collect();
+        let unknown = shapes::find(text).into_iter().chain(self.origins.find_sent(text));
+        let mut found: Vec<_> = known.chain(unknown.map(|span| (span, &Mask::Plain))).collect();
         if found.is_empty() {
             return;
         }
@@ -352,6 +358,16 @@ impl Secrets {
             self.mask(&mut invariant.returned);
         }
     }
+}
+
+/// Whether a variable or an option with this name holds a secret, as `SMTP_PASSWORD` and `--api-key` do.
+pub fn is_named_secret(name: &str, value: &str) -> bool {
+    names::is_secret_variable(name, value)
+}
+
+/// The byte ranges of `text` that have a secret's shape, or follow a secret's name. They may overlap.
+pub fn find_secrets(text: &str) -> Vec<Range<usize>> {
+    shapes::find(text)
 }
 
 /// The non-NULL cells of `row` whose column name satisfies `is_wanted`.

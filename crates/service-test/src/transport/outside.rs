@@ -1,6 +1,9 @@
 //! `{{outside}}`: an HTTP stub for external APIs, such as payments. The scheduler decides when it responds.
 
+pub(crate) mod tokens;
+
 use std::cell::RefCell;
+use std::ops::Deref;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -13,6 +16,7 @@ use serde_json::{Value as Json, json};
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
 
+use self::tokens::SentTokens;
 use super::{Channel, Effect, Event, Finished, Operation, OperationKind, Recording, Reporter, Stage};
 use crate::file::{Parts, Stub};
 use crate::limits::{BODY_BYTES_MAX, CALLS_MAX};
@@ -21,8 +25,34 @@ use crate::transport::http::{Caller, Response, Watch, json_of, shape_of, shown_b
 
 type Error = Box<dyn std::error::Error + Send + Sync>;
 
-/// The calls that have taken effect, as rows of `interleave.calls`.
-pub(crate) type CallLog = Rc<RefCell<Vec<Json>>>;
+pub(crate) type CallLog = Rc<Calls>;
+
+/// What the processes have sent to `{{outside}}`. It dereferences to the rows.
+#[derive(Default)]
+pub(crate) struct Calls {
+    /// The calls of the current run that have taken effect, as rows of `interleave.calls`.
+    rows: RefCell<Vec<Json>>,
+    pub tokens: Rc<SentTokens>,
+}
+
+impl Deref for Calls {
+    type Target = RefCell<Vec<Json>>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.rows
+    }
+}
+
+impl Calls {
+    /// Remembers a call's tokens as soon as it arrives, since a message may quote a call that never takes effect.
+    fn note_tokens(&self, request: &hyper::Request<Bytes>) {
+        self.tokens.add_from(&request.uri().to_string());
+        let headers = request.headers().values().map(header::HeaderValue::as_bytes);
+        for bytes in headers.chain([request.body().as_ref()]) {
+            self.tokens.add_from(&String::from_utf8_lossy(bytes));
+        }
+    }
+}
 
 struct Call {
     request: hyper::Request<Bytes>,
@@ -130,6 +160,7 @@ pub(crate) async fn serve(stream: TcpStream, reporter: Reporter, file: Arc<Parts
         let (head, body) = request.into_parts();
         let body = Limited::new(body, BODY_BYTES_MAX).collect().await?.to_bytes();
         let request = hyper::Request::from_parts(head, body);
+        log.note_tokens(&request);
         let stub = stub_for(&file.stubs, &request);
         let error = stub.filter(|stub| stub.status >= 400);
         let (answer, answered) = oneshot::channel();

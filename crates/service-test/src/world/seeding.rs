@@ -8,6 +8,7 @@ use fake_brokers::Broker;
 use sql_check::Failure;
 use text::{clip_to, one_line};
 
+use super::sqlite_copies::SqliteCopies;
 use super::{Phase, Testbed};
 use crate::Options;
 use crate::database::{Loaded, SetupKey, Traces};
@@ -33,6 +34,7 @@ pub(super) struct Seeder<'w> {
     pub options: &'w Options,
     pub secrets: &'w Secrets,
     pub remarks: &'w mut Remarks,
+    pub sqlite_copies: &'w SqliteCopies,
 }
 
 impl Seeder<'_> {
@@ -114,6 +116,7 @@ impl Seeder<'_> {
             reaper: None,
             is_build,
         };
+        let changed_before = self.sqlite_copies.changed();
         self.testbed.spawn_as(process, &launch)?;
         let mut next_notice = waits::SLOW_SETUP;
         while self.testbed.fleet.exit_of(process).is_none()
@@ -127,6 +130,9 @@ impl Seeder<'_> {
             self.testbed
                 .wait_until(waits::SETUP_LOOK, |testbed| testbed.fleet.exit_of(process).is_some())
                 .await?;
+        }
+        if let Some(cause) = self.sqlite_copies.damage_by_setup(&changed_before) {
+            return Err(failure_at(command.line, cause));
         }
         let cause = match self.testbed.fleet.exit_of(process) {
             Some(status) if status.success() => {

@@ -175,8 +175,8 @@ impl World {
         self.testbed.fleet.with_redis(Server::clear)?;
         self.testbed.brokers.change(Broker::clear);
         let is_first = !std::mem::replace(&mut self.was_filled, true);
-        let Self { testbed, options, secrets, remarks, .. } = self;
-        Seeder { testbed, options, secrets, remarks }.fill_databases(is_first).await?;
+        let Self { testbed, options, secrets, remarks, sqlite_copies, .. } = self;
+        Seeder { testbed, options, secrets, remarks, sqlite_copies }.fill_databases(is_first).await?;
         // Track the queue lengths only without setup requests, which may consume jobs on purpose.
         let queues =
             self.testbed.fleet.redis().filter(|_| file.setup.requests.is_empty()).map(Server::queues);

@@ -1,12 +1,16 @@
 //! Collects the secrets that are known before a test starts: those of its file, of `.env*` files and of our environment.
 
+use std::rc::Rc;
+
 use serde_json::Value as Json;
 
+use super::origins::Origins;
 use super::{Secrets, UNNAMED_BYTES_MIN, names};
 use crate::file::template::{self, Variables};
 use crate::file::{Body, Content, Parts, Request};
 use crate::process::environment::dotenv::{self, Origin, Setting};
 use crate::step::ids::ClientId;
+use crate::transport::outside::tokens::{SentTokens, is_random, long_tokens};
 
 /// The minimum length at which a segment of a URL may be a random token.
 const TOKEN_BYTES_MIN: usize = 16;
@@ -20,13 +24,28 @@ fn tokens_in_url(value: &str) -> impl Iterator<Item = &str> {
     })
 }
 
+/// The random-looking parts of a variable's value. A path of this machine has none, so that errors can name files.
+fn random_parts(value: &str) -> Vec<&str> {
+    if value.starts_with('/') && std::env::split_paths(value).any(|path| path.exists()) {
+        return Vec::new();
+    }
+    let mut parts: Vec<_> = long_tokens(value).into_iter().map(|span| &value[span]).collect();
+    // A generated password may have any punctuation.
+    if !value.contains(char::is_whitespace) && !value.contains("://") {
+        parts.push(value);
+    }
+    parts.retain(|part| is_random(part, |_| true));
+    parts
+}
+
 impl Secrets {
     /// Collects the secrets of the test file, the inherited environment and the project's `.env*` files.
-    pub(crate) fn of(file: &Parts) -> Self {
+    /// `sent` grows during the test, and every clone of the result sees that.
+    pub(crate) fn of(file: &Parts, sent: Rc<SentTokens>) -> Self {
         let folders = file.launches().map(|launch| &launch.folder).chain([&file.folder, &file.setup.folder]);
         let folders: Vec<_> = folders.map(AsRef::as_ref).collect();
         let own_env: Vec<_> = file.launches().flat_map(|launch| launch.env.clone()).collect();
-        let mut secrets = Self::default();
+        let mut secrets = Self { origins: Origins::of(file, sent), ..Self::default() };
         let settings = dotenv::settings(&folders, &own_env, dotenv::inherited());
         for setting in settings.iter() {
             secrets.add_setting(setting);
@@ -64,7 +83,10 @@ impl Secrets {
                 self.add_literal(value);
             }
             self.add_shapes(value);
-            for token in tokens_in_url(value) {
+            // A part may appear alone: of `KEY=abc#prod`, some dotenv libraries read only `abc`.
+            let is_from_outside = *origin != Origin::TestFile;
+            let parts = if is_from_outside { random_parts(value) } else { Vec::new() };
+            for token in tokens_in_url(value).chain(parts) {
                 self.add_literal(token);
             }
         }

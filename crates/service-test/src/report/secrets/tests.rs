@@ -9,6 +9,7 @@ use super::*;
 use crate::file::TestFile;
 use crate::step::ids::{ActorId, LineNumber, ProcessId};
 use crate::step::rows::{ColumnInfo, Row, TableInfo};
+use crate::transport::outside::tokens::SentTokens;
 
 fn masked(secrets: &Secrets, text: &str) -> String {
     let mut text = text.to_owned();
@@ -45,7 +46,8 @@ fn the_secrets_of_a_file_and_its_project_are_masked_wherever_they_appear() {
         [[session.request]]
         path = "/"
         multipart = { client_secret = "made-up-11" }"#;
-    let secrets = Secrets::of(&TestFile::parse(text, folder.path(), |_| Ok(String::new())).unwrap().0);
+    let secrets =
+        Secrets::of(&TestFile::parse(text, folder.path(), |_| Ok(String::new())).unwrap().0, Rc::default());
     for value in ["/1", "-2", "-3", "-4", "-5", "''6", "-7-1", "-8", " \"9", "+%229", "-10", "-11"] {
         assert_eq!(masked(&secrets, &format!("values ('made-up{value}')")), "values ('***')", "{value}");
     }
@@ -216,7 +218,8 @@ proptest! {
 fn a_password_that_is_also_a_name_is_masked_only_as_a_value() {
     let text = r#"worker = [{ name = "payments-relay", command = "a", env = { PASSWORD = "payments", PIN = "sesame" } }]"#;
     let folder = tempfile::tempdir().unwrap();
-    let secrets = Secrets::of(&TestFile::parse(text, folder.path(), |_| Ok(String::new())).unwrap().0);
+    let secrets =
+        Secrets::of(&TestFile::parse(text, folder.path(), |_| Ok(String::new())).unwrap().0, Rc::default());
     for name in ["payments-relay's update of `payments`", r#"select token from "payments""#, "POST /payments"]
     {
         assert_eq!(masked(&secrets, name), name);
@@ -225,4 +228,33 @@ fn a_password_that_is_also_a_name_is_masked_only_as_a_value() {
         assert_eq!(masked(&secrets, value), value.replace("payments", "***"));
     }
     assert_eq!(masked(&secrets, "open sesame"), "open ***");
+}
+
+#[test]
+fn a_sent_token_is_masked_unless_the_test_supplied_it() {
+    let [of_file, of_answer, key] = ["f1LeX9q2Zt7Kw4Vb", "a5NsW3rY8uM1cJ6d", "madeUP7k/Q2xZ9+pL4"];
+    let text = format!("service.command = 'a'\nsession = [{{ request = [{{ path = '/{of_file}' }}] }}]");
+    let folder = tempfile::tempdir().unwrap();
+    let file = TestFile::parse(&text, folder.path(), |_| Ok(String::new())).unwrap().0;
+    let sent = Rc::new(SentTokens::default());
+    let mut secrets = Secrets::of(&file, Rc::clone(&sent));
+
+    let body = format!("charge-{of_file} {of_answer} {key}");
+    sent.add_from(&body);
+    assert_eq!(masked(&secrets, &body), format!("charge-{of_file} *** ***"));
+
+    let call = step::Http { target: "/a?k=madeUP7k%2fQ2xZ9%2bpL4".into(), body, ..step::Http::default() };
+    let answer = |body: &str| {
+        StepBody::ServiceAnswer(step::Http::default(), Reply::Answered { status: 200, body: body.into() })
+    };
+    let steps = [answer(of_answer), StepBody::Call(call.clone()), answer(key)].map(|body| step::Step {
+        actor: ActorId::FIRST,
+        line: LineNumber::FIRST,
+        attempt: 1,
+        process: ProcessId::FIRST,
+        body,
+    });
+    secrets.learn(step::Steps::from_ref(&steps));
+    assert_eq!(masked(&secrets, &call.target), "/a?k=***1");
+    assert_eq!(masked(&secrets, &call.body), format!("charge-{of_file} {of_answer} ***1"));
 }
