@@ -7,6 +7,7 @@ use super::downloads;
 use super::files::{self, in_folder, pattern, quoted, relative};
 use super::package::Package;
 use super::programs::{Program, Toolchain, go_build, project_in, stem};
+use super::secrets;
 use super::watchers::without_watcher;
 
 /// Where programs in Go are built to, from the test file's folder.
@@ -165,7 +166,7 @@ fn steps(container: &Container, folder: &Path) -> Vec<String> {
     let line = Vec::from_iter(words.iter().map(|word| quoted(word))).join(" ");
     let steps = script_of(&words).map_or_else(|| vec![without_wrappers(&line)], split);
     let steps = steps.into_iter().flat_map(|step| inlined(container, &step).unwrap_or_else(|| vec![step]));
-    let steps = steps.filter(|step| !step.is_empty());
+    let steps = steps.filter(|step| !step.is_empty()).map(|step| secrets::committed_command(&step));
     let local = |parts: &regex::Captures<'_>| match container.local(&parts[2]).filter(|path| path.exists()) {
         Some(path) => format!("{}./{}", &parts[1], relative(folder, &path)),
         None => parts[0].to_owned(),

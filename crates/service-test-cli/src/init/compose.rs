@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use text::{clip, one_line};
 
 use super::container::Container;
-use super::dockerfile;
 use super::env::{self, Env};
 use super::files::{self, pattern};
 use super::yaml::{self, Merge, Node, Value};
+use super::{dockerfile, git, secrets};
 
 /// In the order in which Compose prefers them.
 const NAMES: [&str; 4] = ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
@@ -96,7 +96,7 @@ impl Compose {
         let mut reader =
             Reader { variables, env_files, containers: Vec::new(), reads: 0, text_bytes: Cell::new(0) };
         for file in &self.files {
-            reader.file(Source { file, folder, level: 0 })?;
+            reader.file(Source { file, folder, level: 0, is_private: is_private(file) })?;
         }
         if reader.containers.is_empty() {
             let message = "it has no containers; list them under `services:`".into();
@@ -114,6 +114,11 @@ impl Compose {
     }
 }
 
+/// Whether a compose file is treated like a `.env`. An override has one person's settings, even outside a repository.
+fn is_private(file: &Path) -> bool {
+    file.with_extension("").extension().is_some_and(|ending| ending == "override") || git::is_untracked(file)
+}
+
 /// A file that is being read.
 #[derive(Clone, Copy)]
 struct Source<'a> {
@@ -121,6 +126,7 @@ struct Source<'a> {
     /// Its relative paths start here.
     folder: &'a Path,
     level: usize,
+    is_private: bool,
 }
 
 impl Source<'_> {
@@ -176,8 +182,12 @@ impl Reader {
                 continue;
             }
             let known = self.containers.iter().position(|container| container.name == *name);
-            let new =
-                || Container { name: name.clone(), place: source.place(node.line), ..Container::default() };
+            let new = || Container {
+                name: name.clone(),
+                place: source.place(node.line),
+                is_private: source.is_private,
+                ..Container::default()
+            };
             let mut container = known.map_or_else(new, |index| self.containers.remove(index));
             self.service(&mut container, source, services, node)?;
             self.containers.insert(known.unwrap_or(self.containers.len()), container);
@@ -208,7 +218,12 @@ impl Reader {
         }
         for file in &paths {
             self.check_nesting(source, item)?;
-            self.file(Source { file, folder: &folder, level: source.level + 1 })?;
+            self.file(Source {
+                file,
+                folder: &folder,
+                level: source.level + 1,
+                is_private: is_private(file),
+            })?;
         }
         self.variables = outer;
         Ok(())
@@ -253,7 +268,7 @@ impl Reader {
             let mut base = Source { level: source.level + 1, ..source };
             let mut services = siblings.clone();
             if let Some(file) = &file {
-                base = Source { file, folder: files::parent(file), ..base };
+                base = Source { file, folder: files::parent(file), is_private: is_private(file), ..base };
                 services = self.document(base)?.get("services").cloned().unwrap_or_default();
             }
             let name = self.text(extends.get("service").unwrap_or(extends)).unwrap_or_default();
@@ -295,18 +310,25 @@ impl Reader {
                 build.place = source.place(keys.line);
             }
             build.dockerfile = text(keys, "dockerfile").or(build.dockerfile.take());
-            build.inline = text(keys, "dockerfile_inline").or(build.inline.take());
+            if let Some(inline) = text(keys, "dockerfile_inline") {
+                build.inline = Some(inline);
+                build.is_inline_private = source.is_private;
+            }
             build.target = text(keys, "target").or(build.target.take());
-            self.apply_pairs(&mut build.arguments, source, keys.get("args"))?;
+            for (name, value) in self.pairs(&mut build.arguments, source, keys.get("args"))? {
+                let value = if source.is_private { secrets::private_name(&name, &value) } else { value };
+                build.arguments.insert(name, value);
+            }
         }
         for (key, words) in [("command", &mut container.command), ("entrypoint", &mut container.entrypoint)] {
             let Some(value) = node.get(key) else { continue };
             let unclosed =
                 || source.problem(value, format!("`{key}` has a quote that does not end; close it"));
-            *words = Some(match self.text(value) {
+            let written = match self.text(value) {
                 Some(line) => shlex::split(&line).ok_or_else(unclosed)?,
                 None => self.texts(value.items()),
-            });
+            };
+            *words = Some(if source.is_private { secrets::private_command(&written) } else { written });
         }
         for name in
             node.list("env_file").iter().filter_map(|item| self.text(item.get("path").unwrap_or(item)))
@@ -316,7 +338,13 @@ impl Reader {
             container.env_files.push(path.clone());
             container.missing_files.extend(env::file_or_example(&path).is_none().then_some(path));
         }
-        self.apply_pairs(&mut container.env, source, node.get("environment"))?;
+        for (name, value) in self.pairs(&mut container.env, source, node.get("environment"))? {
+            if source.is_private {
+                set_private(container, name, &value);
+            } else {
+                container.env.insert(name, value);
+            }
+        }
         for volume in node.list("volumes") {
             let long = || Some(format!("{}:{}", text(volume, "source")?, text(volume, "target")?));
             let short = self.text(volume).or_else(long).unwrap_or_default();
@@ -367,15 +395,17 @@ impl Reader {
     }
 
     /// Reads variables from a map, or from a list of `NAME=value`. A name alone takes its value from `.env`.
-    fn apply_pairs(&self, env: &mut Env, source: Source<'_>, node: Option<&Node>) -> Result<(), Problem> {
+    /// Removes from `earlier` what the map resets.
+    fn pairs(&self, earlier: &mut Env, source: Source<'_>, node: Option<&Node>) -> Result<Env, Problem> {
         let malformed = |node| {
             source.problem(node, "this is no variable; write `NAME: value`, or `- NAME=value` in a list")
         };
         let inherited = |name: &str| self.variables.get(name).map(|value| (name.to_owned(), value.clone()));
-        let Some(node) = node else { return Ok(()) };
+        let mut env = Env::new();
+        let Some(node) = node else { return Ok(env) };
         for (name, value) in node.entries() {
             if value.merge == Merge::Remove {
-                env.remove(name);
+                earlier.remove(name);
                 continue;
             }
             env.extend(match value.value {
@@ -388,8 +418,18 @@ impl Reader {
             let pair = text.split_once('=').map(|(name, value)| (name.trim().to_owned(), value.to_owned()));
             env.extend(pair.or_else(|| inherited(&text)));
         }
-        Ok(())
+        Ok(env)
     }
+}
+
+/// Sets a variable from a private file. Where its value is not copied, one from an earlier file stays.
+fn set_private(container: &mut Container, name: String, value: &str) {
+    let known = env::without_secret(&name, value);
+    if env::is_hidden(&known) && container.env.contains_key(&name) {
+        return;
+    }
+    container.private_values.push(known.clone());
+    container.env.insert(name, known);
 }
 
 fn read_dockerfile(container: &mut Container) -> Result<(), Problem> {
@@ -400,6 +440,16 @@ fn read_dockerfile(container: &mut Container) -> Result<(), Problem> {
     let path = files::join(&build.context, build.dockerfile.as_deref().unwrap_or("Dockerfile"));
     let text = build.inline.clone().unwrap_or_else(|| files::read(&path));
     container.built = dockerfile::parse(&text, &build.context, &build.arguments, build.target.as_deref());
+    let is_private = if build.inline.is_some() { build.is_inline_private } else { git::is_untracked(&path) };
+    if is_private {
+        let image = &mut container.built;
+        image.entrypoint = secrets::private_command(&image.entrypoint);
+        image.command = secrets::private_command(&image.command);
+        for (name, value) in &mut image.env {
+            *value = env::without_secret(name, value);
+            container.private_values.push(value.clone());
+        }
+    }
     container.dockerfile = path;
     Ok(())
 }

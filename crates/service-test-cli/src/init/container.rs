@@ -34,6 +34,8 @@ pub(super) struct Build {
     pub context: PathBuf,
     pub dockerfile: Option<String>,
     pub inline: Option<String>,
+    /// Whether `inline` comes from a private file.
+    pub is_inline_private: bool,
     pub target: Option<String>,
     pub arguments: Env,
 }
@@ -68,6 +70,10 @@ pub(super) struct Container {
     pub env_of_files: Env,
     /// The `.env` files from which its variables may have their values.
     pub env_files: Vec<PathBuf>,
+    /// The values that private files have given its variables, as far as the plan may know them.
+    pub private_values: Vec<String>,
+    /// Whether the file of `place` is private: an override, or one that git does not track.
+    pub is_private: bool,
     /// Those of `env_file` that do not exist.
     pub missing_files: Vec<PathBuf>,
     /// Each file or folder of the project with its place in the container.

@@ -1,6 +1,6 @@
 //! Reads `.env` files, and fills `${NAME:-default}`.
 //!
-//! A test file is committed, so nothing comes from our own environment. Of a `.env` that is no example, only booleans
+//! A test file is committed, so nothing comes from our own environment. Of a `.env` that is no committed example, only booleans
 //! and addresses get past [`read`]. An address that becomes no placeholder is hidden later: see [`hide_addresses`].
 
 use std::collections::BTreeMap;
@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use text::dotenv::{Assignment, assignments, braced};
 
 use super::files::{self, pattern};
+use super::git;
 
 pub(super) type Env = BTreeMap<String, String>;
 
@@ -33,7 +34,7 @@ pub(super) fn file_or_example(path: &Path) -> Option<PathBuf> {
 /// The variables of a file, or else of its example. Its values may refer to `known`.
 pub(super) fn read(path: &Path, known: &Env) -> Env {
     let Some(found) = file_or_example(path) else { return Env::new() };
-    let is_example = is_example(&found);
+    let is_example = is_committed_example(&found);
     let mut env = Env::new();
     let text = text::file::read_lossy(&found, files::BYTES_MAX).unwrap_or_default();
     for Assignment { name, value, is_literal, .. } in assignments(&text).filter(|found| !found.is_nested) {
@@ -45,26 +46,31 @@ pub(super) fn read(path: &Path, known: &Env) -> Env {
     env
 }
 
-fn is_example(file: &Path) -> bool {
-    EXAMPLE_ENDINGS.iter().any(|ending| files::name(file).ends_with(ending))
+fn is_committed_example(file: &Path) -> bool {
+    EXAMPLE_ENDINGS.iter().any(|ending| files::name(file).ends_with(ending)) && !git::is_untracked(file)
 }
 
-fn is_boolean(value: &str) -> bool {
+pub(super) fn is_boolean(value: &str) -> bool {
     pattern!(r"(?i)^(|true|false|yes|no|on|off|0|1)$").is_match(value)
 }
 
-/// Whether a value stands for one of a `.env`, or was made from one.
+/// Whether a name that ends like a secret's is that of a message's key.
+pub(super) fn is_routing_key(name: &str) -> bool {
+    pattern!(r"(?i)(ROUTING|PARTITION)[_-]KEY$").is_match(name)
+}
+
+/// Whether a value stands for one of a `.env` or of another private file, or was made from one.
 pub(super) fn is_hidden(value: &str) -> bool {
     value.contains(NOT_COPIED)
 }
 
-/// The part of a value that the plan may know.
-fn without_secret(name: &str, value: &str) -> String {
+/// The part of a private file's value that the plan may know.
+pub(super) fn without_secret(name: &str, value: &str) -> String {
     let secret =
         pattern!(r"(?i)SECRET|PASSWORD|PRIVATE|WEBHOOK|(PASS|PWD|TOKEN|KEY|KEY_ID|SALT|CREDENTIALS|AUTH)$");
     if is_boolean(value) {
         value.to_owned()
-    } else if secret.is_match(name) && !pattern!(r"(?i)(ROUTING|PARTITION)_KEY$").is_match(name) {
+    } else if secret.is_match(name) && !is_routing_key(name) {
         NO_SECRET.into()
     } else {
         address_in(name, value).unwrap_or_else(|| format!("{NOT_COPIED}{name}"))
@@ -103,10 +109,13 @@ fn without_passwords(text: &str) -> String {
     parameter.replace_all(text, format!("${{1}}={NO_SECRET}")).into_owned()
 }
 
-/// Hides the values of `env` that have an address of one of these `.env` files, unless the `committed` text has them.
-pub(super) fn hide_addresses(env: &mut Env, env_files: &[PathBuf], committed: &str) {
-    let private = env_files.iter().filter(|file| file.is_file() && !is_example(file));
-    let values = private.flat_map(|file| read(file, &Env::new()).into_values());
+/// Hides the values of `env` that have an address of one of these `.env` files, or one of the `others` of private
+/// files, unless the `committed` text has them.
+pub(super) fn hide_addresses(env: &mut Env, env_files: &[PathBuf], others: &[String], committed: &str) {
+    let found = env_files.iter().filter_map(|file| file_or_example(file));
+    let private = found.filter(|file| !is_committed_example(file));
+    let values =
+        private.flat_map(|file| read(&file, &Env::new()).into_values()).chain(others.iter().cloned());
     let addresses = Vec::from_iter(values.filter(|value| !is_boolean(value) && value != NO_SECRET));
     for (name, value) in env {
         let is_in_value = |address: &String| {

@@ -8,7 +8,7 @@ use super::files::{self, pattern};
 use super::package::Package;
 use super::programs::{self, Program, Toolchain};
 use super::system::Process;
-use super::{brokers, spring, telemetry, variables, watchers};
+use super::{brokers, secrets, spring, telemetry, variables, watchers};
 
 /// Where Spring Cloud looks for a service without a server for discovery.
 const INSTANCES: &str = "spring.cloud.discovery.client.simple.instances";
@@ -23,6 +23,9 @@ const JAVA_PORTS: [(&str, &str); 3] = [
 pub(super) fn wire(program: &Program<'_>, network: &Network<'_>, names: &Names<'_>) -> Wiring {
     let own = network.programs.iter().position(|other| std::ptr::eq(other, program));
     let mut wiring = network.wire(own, &program.settings(), names);
+    for value in wiring.env.values_mut() {
+        *value = secrets::without_shapes(value);
+    }
     if !program.is_spring() || !pattern!("consul-discovery|eureka-client").is_match(&program.manifests) {
         return wiring;
     }
@@ -95,12 +98,12 @@ pub(super) fn plan(
         Vec::from_iter(env.iter().filter(|(_, value)| env::is_hidden(value)).map(|(name, _)| &**name));
     if !hidden.is_empty() {
         notes.push(format!(
-            "These values of your .env are not copied: {}. Set those that it needs.",
+            "These values of your .env or other private files are not copied: {}. Set those that it needs.",
             hidden.join(", ")
         ));
     }
     if env::is_hidden(&command) {
-        notes.push("Its command has a value of your .env, which is not copied; fill it in.".into());
+        notes.push("Its command has a private file's value, which is not copied; fill it in.".into());
     }
     let package = Package::of(&program.module.folder);
     if watchers::is_watcher(&package.expand(command.rsplit("&& ").next().unwrap_or_default())) {

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use super::container::{Container, Kind};
 use super::env::{self, Env};
 use super::files::{self, pattern};
+use super::secrets;
 use super::{spring, unsupported};
 use crate::Project;
 
@@ -118,8 +119,13 @@ impl<'a> Program<'a> {
     /// The variables that a test file may show.
     pub(crate) fn public_env(&self) -> Env {
         let mut env = self.env.clone();
-        let compose = self.container.map(|container| files::read(&container.place.file)).unwrap_or_default();
-        env::hide_addresses(&mut env, &self.env_files, &compose);
+        let committed = self.container.filter(|container| !container.is_private);
+        let compose = committed.map(|container| files::read(&container.place.file)).unwrap_or_default();
+        let private_values = self.container.map_or(&[][..], |container| &container.private_values);
+        env::hide_addresses(&mut env, &self.env_files, private_values, &compose);
+        for (name, value) in &mut env {
+            *value = secrets::committed_value(name, value);
+        }
         env
     }
 

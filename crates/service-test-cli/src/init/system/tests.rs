@@ -1,6 +1,7 @@
 //! Tests the file that `--init` writes for a compose project.
 
 use std::fs;
+use std::process::Command;
 
 use service_test::TestFile;
 
@@ -42,6 +43,12 @@ fn try_init(files: Files<'_>) -> Result<Option<Written>, String> {
     for (name, text) in files {
         fs::create_dir_all(files::parent(&root.join(name))).unwrap();
         fs::write(root.join(name), text).unwrap();
+    }
+    // A project with a `.gitignore` is a repository, which tracks its other files.
+    if root.join(".gitignore").exists() {
+        for arguments in [["init", "--quiet"], ["add", "."]] {
+            assert!(Command::new("git").args(arguments).current_dir(&root).status().unwrap().success());
+        }
     }
     let planned = plan(&Compose::find(&root, Some(&root)).unwrap(), &root, true);
     let system = planned.map_err(|Problem(place, message)| format!("{}: {message}", place.shown(&root)))?;
@@ -207,6 +214,66 @@ fn only_booleans_and_addresses_that_become_placeholders_leave_a_dotenv() {
         "\nenv.MAIL_URL = \"{{outside}}/api/",
         "fill it in",
     ]);
+}
+
+const PRIVATE_SHOP: &str = "services:
+  shop:
+    build: { context: ., args: { BUILT: ZQ1 } }
+    command: node a.js --api-key=ZQ2 --region ZQ3 --workers 2
+    environment:
+      { GITHUB_PAT: ZQ4, LEVEL: ZQ5, DEBUG: 'true', CHAT_URL: 'https://chat.example/ZQ6', MONGO: 'mongodb://a:ZQ7@b/c',
+        SHOP_DB: 'postgres://ann:ZQ8@db/shop' }";
+
+#[test]
+fn an_override_or_an_untracked_file_is_read_like_a_dotenv() {
+    let base = "services:
+  db: { image: postgres }
+  shop: { build: ., ports: ['3000:3000'], environment: { LEVEL: info } }";
+    let project =
+        [("package.json", NODE), ("Dockerfile", "FROM node\nCOPY . .\nARG BUILT\nENV BUILT=$BUILT")];
+    let including = "include: [{ path: [base.yaml, mine.yaml] }]";
+    let variants: [Files<'_>; 2] = [
+        &[("compose.yaml", base), ("compose.override.yaml", PRIVATE_SHOP)],
+        &[
+            ("compose.yaml", including),
+            ("base.yaml", base),
+            ("mine.yaml", PRIVATE_SHOP),
+            (".gitignore", "mine.yaml"),
+        ],
+    ];
+    for files in variants {
+        let shop = init(&[&project, files].concat());
+        assert!(!shop.text.contains("ZQ") && !shop.text.contains("chat.example"), "{}", shop.text);
+        shop.assert_has(&[
+            "--region NOT_COPIED_REGION --workers 2",
+            "fill it in",
+            "\n# env.GITHUB_PAT = \"\"",
+            "\nenv.LEVEL = \"info\"",
+            "\nenv.DEBUG = \"true\"",
+            "\nenv.SHOP_DB = \"{{database_url}}\"",
+        ]);
+    }
+}
+
+#[test]
+fn a_tracked_file_loses_only_what_has_the_name_or_the_shape_of_a_secret() {
+    let compose = "services:
+  db: { image: postgres }
+  shop:
+    build: .
+    command: node a.js --password ZQ1 --region north
+    ports: ['3000:3000']
+    environment:
+      { JWT_SECRET: ZQ2, STRIPE: sk_test_ZQ345, MONGO: 'mongodb://a:ZQ4@b/c', ROUTING_KEY: paid, TOKEN_TTL: 1h }";
+    let shop = init(&[
+        ("compose.yaml", compose),
+        (".gitignore", ""),
+        ("package.json", NODE),
+        ("Dockerfile", "FROM node\nCOPY . ."),
+    ]);
+    assert!(!shop.text.contains("ZQ"), "{}", shop.text);
+    assert_eq!(shop.env("shop", "JWT_SECRET"), env::NO_SECRET);
+    shop.assert_has(&["--region north", "\nenv.ROUTING_KEY = \"paid\"", "\nenv.TOKEN_TTL = \"1h\""]);
 }
 
 #[test]
