@@ -1,5 +1,7 @@
 -- Four unprotected buyers: the script of the lab that `explore` runs.
 
+-- @database sqlite
+
 -- @setup
 create table stock (id int primary key, amount int not null);
 insert into stock values (1, 4);
