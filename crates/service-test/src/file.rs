@@ -62,6 +62,8 @@ pub(crate) struct Parts {
     pub extends_line: Option<LineNumber>,
     /// A hash of the settings that affect a run. Ignores formatting, invariants and `preemptions`.
     pub fingerprint: String,
+    /// The same as earlier releases saved it, which hashed `faults = []` too.
+    pub earlier_fingerprint: String,
     /// A hash of the settings that determine the state after setup, for the setup cache.
     pub setup_fingerprint: String,
     /// The faults to inject, deduplicated and ordered as in [`FaultKind::ALL`].

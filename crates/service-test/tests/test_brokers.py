@@ -1,7 +1,7 @@
 """One bug for each broker, and walks that were recorded on the real ones. The full tier has the other clients."""
 
 from consumers import AMQP, KAFKA, SQS, ConsumerCase, balance_is, texts
-from harness import python
+from harness import python, rows
 from walks import WalkCase, recorded
 
 
@@ -27,7 +27,10 @@ class Kafka(ConsumerCase):
         file["topic"] = [{"name": "credits", "partitions": 2}]
         for message, key in zip(file["message"], ("1", "4"), strict=True):
             message["key"] = key
-        report = self.assert_found(file, 1, "stale-overwrite")
+        saved = str(self.folder / "run.json")
+        for flag in ("--save", "--replay"):
+            report = self.assert_broken(file, flag, saved)
+            self.assertEqual(rows(report, "wallet"), [["1", "1"]])
         self.assertIn("add partition = 0 to each [[message]]", " ".join(report["notes"]))
 
 

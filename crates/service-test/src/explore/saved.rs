@@ -44,6 +44,8 @@ struct File {
     awaits_commit_timer: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     quick_retries: Option<QuickRetries>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    key_placement: Option<usize>,
     /// Whether a service that several processes call had two processes by default. False in older files.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     doubles_called_services: bool,
@@ -98,6 +100,7 @@ impl SavedRun {
             outage_trial: record.variation().outage_trial,
             awaits_commit_timer: record.variation().awaits_commit_timer,
             quick_retries: record.variation().quick_retries,
+            key_placement: record.variation().key_placement,
             doubles_called_services: file.services.iter().any(|service| service.is_doubled),
             infers_after_call: file.webhooks_after_calls().any(|(_, call)| call.is_inferred),
             assigned: assigned_consumers(record).into_iter().map(name).collect(),
@@ -134,7 +137,7 @@ impl SavedRun {
             )));
         }
         let saved: File = serde_json::from_str(text).map_err(damaged)?;
-        if saved.test_file != file.fingerprint {
+        if saved.test_file != file.fingerprint && saved.test_file != file.earlier_fingerprint {
             let reason = "it belongs to another test file, or the file's commands, setup, requests or faults have changed; \
                           search again with --save";
             return Err(refuse(reason.into()));
@@ -163,6 +166,7 @@ impl SavedRun {
                 outage_trial: saved.outage_trial,
                 awaits_commit_timer: saved.awaits_commit_timer,
                 quick_retries: saved.quick_retries,
+                key_placement: saved.key_placement,
                 ..Variation::default()
             },
             entries: saved.choices.iter().map(entry).collect::<Result<_, Failure>>()?,

@@ -42,6 +42,7 @@ pub(super) fn parse(text: &str, folder: &Path, read: Read<'_>) -> Result<Parts, 
     messages::check(&file)?;
     number_requests(&mut file);
     file.fingerprint = fingerprint::of_runs(&top, &file)?;
+    file.earlier_fingerprint = fingerprint::of_earlier_runs(&top, &file)?;
     file.setup_fingerprint = fingerprint::of_setup(&top, &file)?;
     Ok(file)
 }
@@ -75,6 +76,7 @@ fn parts(top: &Top<'_>, folder: &Path, read: Read<'_>) -> Result<Parts, ScriptEr
         folder: folder.to_owned(),
         extends_line: top.get("extends").map(|value| value.line()),
         fingerprint: String::new(),
+        earlier_fingerprint: String::new(),
         setup_fingerprint: String::new(),
         faults: chosen(&top.items("faults")?, "fault", &FaultKind::ALL, FaultKind::name)?,
         names_faults: top.get("faults").is_some(),

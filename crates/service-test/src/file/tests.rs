@@ -299,6 +299,15 @@ fn a_message_for_a_broker_needs_no_service() {
 }
 
 #[test]
+fn the_lines_that_switch_a_default_off_keep_the_fingerprint() {
+    let plain = format!("{CONSUMER}[[message]]\ntopic = 'a'\n");
+    let of = |text: &str| parse(text).unwrap().0;
+    assert_eq!(of(&format!("faults = []\n{plain}deliveries = 1")).fingerprint, of(&plain).fingerprint);
+    assert_ne!(of(&format!("faults = ['crash']\n{plain}")).fingerprint, of(&plain).fingerprint);
+    assert_eq!(of(&format!("faults = []\n{plain}")).earlier_fingerprint, "0a9a2fb0d4dac073a9e54875e3e2dadb");
+}
+
+#[test]
 fn a_wrong_message_for_a_broker_gets_its_cause() {
     for (keys, cause) in [
         ("topic = 'a'\nqueue = 'b'", "exactly one of topic, queue and exchange"),
