@@ -147,6 +147,13 @@ impl Attempt {
         self.doubts.iter().any(|doubt| doubt.reason.is_late_work())
     }
 
+    /// Whether the processes have run freely for the sake of an untested invariant.
+    fn has_awaited_timers(&self) -> bool {
+        let has_fired =
+            self.doubts.iter().any(|doubt| matches!(doubt.reason, Reason::ChangedOnlyByTimer { .. }));
+        has_fired || self.timer_caveat.is_some()
+    }
+
     /// Stores a failing run, and adds any reasons why it may be a false positive to the report.
     fn keep(&mut self, finding: Finding) {
         self.doubts.extend(finding.violation.doubts().cloned());

@@ -79,6 +79,7 @@ pub(super) fn of_search(evaluator: &RunEvaluator<'_>, attempt: &Attempt, verdict
             && !world.has_brokers()
             && evaluator.runner.timing.idle_bound.is_none()
             && world.file.settle.is_none()
+            && !attempt.has_awaited_timers()
             && attempt.findings.shown().is_none_or(|found| found.violation.waited.is_none())
             && finding.is_none_or(|record| !record.is_concurrent()),
         "No poller was seen. One that takes over two seconds may be missed; shorten its interval, or set settle_ms.",
