@@ -328,7 +328,7 @@ fn order_after_takeover(prefetch_count: u16, stop: fn(&mut Client), takes_newest
     let mut order = Vec::new();
     for tag in 1..=5 {
         let mut offers = client.broker.deliveries(NEXT);
-        let offer = if takes_newest { offers.pop().unwrap() } else { offers.remove(0) };
+        let offer = if takes_newest { offers.pop().expect("a message is offered") } else { offers.remove(0) };
         order.extend(client.broker.deliver(&[offer]).remove(0).messages);
         client.send(&ack(tag), usize::MAX);
     }
