@@ -80,9 +80,6 @@ impl Sampled {
             ),
             _ => "Each sampled run had new processes in real time, and at most one held step or one fault.".into(),
         });
-        for note in notes.iter_mut() {
-            world.secrets.mask(note);
-        }
         notes
     }
 }
