@@ -50,7 +50,8 @@ use crate::{Project, folder_of};
 const TEMPLATE: &str = include_str!("init/template.toml");
 /// Stands where no file shows a command. It says so, and fails, if a test runs it.
 const COMMAND_GAP: &str = "echo TODO: write the command that starts this program; false";
-const NO_COMMAND: &str = "No file shows the command that starts this program; replace the TODO.";
+const NO_COMMAND: &str =
+    "No command was found that starts this program outside a container; replace the TODO.";
 const COPIES: &str = "\n# copies = 2";
 const EXAMPLE_BUILD: &str =
     "# build = \"make\"                       # runs once, before everything else; only it may download";

@@ -37,6 +37,8 @@ use crate::limits::OUTPUT_BYTES_MAX;
 const WRAPPER: &str = r#"exec 3<&0 </dev/null 2>&1
 ( (trap '' TERM INT HUP; read -r _ <&3; kill -s KILL 0) >/dev/null 2>&1 & )
 exec /bin/sh -c "$0" 3<&-"#;
+/// Begins the quote of a process's output in a message.
+pub(crate) const OUTPUT_HEADING: &str = "Its last output";
 /// The most lines of a process's output that an error message quotes.
 const LINES_SHOWN: usize = 30;
 /// The most consecutive stack frames quoted. More would push the error itself out of the message.
@@ -194,7 +196,7 @@ impl Log {
             (_, dropped) => {
                 let flood =
                     if dropped > 0 { format!(", after more than {dropped} bytes") } else { String::new() };
-                last.fold(format!("Its last output{flood}:"), |all, line| {
+                last.fold(format!("{OUTPUT_HEADING}{flood}:"), |all, line| {
                     format!("{all}\n  {}", without_middle(line))
                 })
             }

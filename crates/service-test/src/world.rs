@@ -190,7 +190,7 @@ impl World {
 
     pub(crate) fn mask(&self, mut failure: Failure) -> Failure {
         if let Failure::Script(ScriptError { message, .. }) = &mut failure {
-            self.secrets_of_messages().mask(message);
+            self.secrets_of_messages().mask_message(message);
         }
         failure
     }

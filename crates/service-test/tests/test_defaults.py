@@ -41,7 +41,7 @@ class Tokens(ScriptedCase):
         (self.folder / "steps.json").write_text(
             """[{"do": "checked_call", "tries": 1, "key": "madeUP3x7Kq9ZpL2mW4vB8",
                  "path": "/botmadeUP4x7Kq9ZpL2mW4vB8/send?appid=madeUP5x7Kq9ZpL2mW4vB8"},
-                {"do": "say", "text": "printed madeUP2x7Kq9ZpL2mW4vB8 madeUP3x7Kq9ZpL2mW4vB8"}]"""
+                {"do": "say", "text": "printed madeUP2x7Kq9ZpL2mW4vB8 madeUP3x7Kq9ZpL2mW4vB8 madeUP6x7Kq9ZpL2mW4vB8"}]"""
         )
         read_order = "select md5('order')::uuid as of_row from counter"
         work = two(READ, read_order, run_file("steps.json"), say("$SHOP_PAT"), WRITE, values={"of_file": ORDER})
@@ -63,6 +63,10 @@ class Tokens(ScriptedCase):
         invariant = "select count(distinct headers ->> 'idempotency-key') = 1 from interleave.calls"
         file = scripted(two(call(2)) | {"copies": 1}, invariant=invariant, faults=["lost-call"])
         self.assertIn("another idempotency key: `***1`, then `***2`", self.expect(BROKEN, file).stdout)
+
+    def test_error_does_not_quote_a_key_that_the_setup_has_only_printed(self) -> None:
+        (self.folder / "key").write_text("madeUP1x7Kq9ZpL2mW4vB8")
+        self.assert_refused(with_setup("exit(open('key').read() + ' is no good')"), r"\n  \*\*\* is no good")
 
     @full_tier
     def test_error_does_not_quote_a_key_that_the_setup_has_sent(self) -> None:

@@ -13,6 +13,7 @@ use crate::limits::{TRIES_MAX, waits};
 use crate::report::doubt::span;
 use crate::run::record::Record;
 use crate::run::{Action, RequestId, Timing};
+use crate::step::{ActorKind, Http, Step};
 use crate::world::World;
 
 /// Builds the report's notes for a search. The caller must mask secrets in them.
@@ -22,6 +23,7 @@ pub(super) fn of_search(evaluator: &RunEvaluator<'_>, attempt: &Attempt, verdict
     // An undecided verdict already lists the SQL error among its doubts.
     let sql_error = world.testbed.fleet.sql_error().into_iter().filter(|_| verdict != Verdict::Undecided);
     let mut notes: Vec<_> = sql_error.map(|(_, error)| error.to_string()).collect();
+    notes.extend(attempt.findings.shown().and_then(|found| early_webhook(world, &found.judged.record)));
     notes.extend(default_notes(world, attempt, verdict).into_iter().map(str::to_owned));
     notes
         .extend([world.notes(), world.system_notes(), time_notes(evaluator, &attempt.observations)].concat());
@@ -183,6 +185,22 @@ fn memory_notes(evaluator: &RunEvaluator<'_>, has_finding: bool) -> Vec<String> 
         notes.push("Runs differed until the setup's requests were sent again before each run.".into());
     }
     notes
+}
+
+/// Names the key `after_call` if a run has a webhook before a call that may be its cause.
+fn early_webhook(world: &World, record: &Record) -> Option<String> {
+    let steps = record.steps();
+    let is_webhook = |step: &Step| record.actors()[step.actor].kind == ActorKind::Delivery;
+    let is_free = |step: &Step| is_webhook(step) && world.file.program(step.actor).after_call.is_none();
+    let first = steps.position(is_free)?;
+    let later_calls = steps[first..].iter().filter(|step| !is_webhook(step));
+    let mut paths = later_calls.filter_map(|step| step.body.outside_call()).map(Http::path);
+    let path =
+        paths.find(|path| steps.position(|step| step.body.calls(path)).is_some_and(|call| call > first))?;
+    Some(format!(
+        "In this run, a webhook came before your call to {path}. If only that call causes the webhook, add \
+         after_call = \"{path}\" to its [[message]]."
+    ))
 }
 
 /// The notes on what the test tried without being asked, each with the line that switches it off.

@@ -120,7 +120,7 @@ impl<'a> Report<'a> {
         let mut doubts: Vec<ScriptError> = self.doubts.iter().map(Doubt::to_error).collect();
         doubts.dedup();
         for doubt in doubts.iter_mut() {
-            secrets.mask(&mut doubt.message);
+            secrets.mask_message(&mut doubt.message);
         }
         for note in &mut notes {
             secrets.mask(note);

@@ -114,7 +114,7 @@ impl Shown {
         }
         let mut output = record.output().to_vec();
         for output in output.iter_mut() {
-            secrets.mask(&mut output.text);
+            secrets.mask_output(&mut output.text);
         }
         let is_listed = |(index, kind): (ActorId, ActorKind)| {
             matches!(kind, ActorKind::Client | ActorKind::Delivery)

@@ -188,7 +188,7 @@ impl Seeder<'_> {
     fn show_slow_setup(&self, time: Duration) {
         let Some(notify) = &self.options.on_notice else { return };
         let mut output = self.testbed.fleet.driver().log(self.testbed.cast.setup_process()).text();
-        self.secrets.mask(&mut output);
+        self.secrets.mask_output(&mut output);
         let last = match output.rsplit(['\n', '\r']).find(|line| !line.trim().is_empty()) {
             Some(line) => format!("Its last line: {}", clip_to(&one_line(line), RESPONSE_CHARACTERS_MAX)),
             None => "It has printed nothing.".to_owned(),

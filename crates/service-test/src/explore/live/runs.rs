@@ -179,7 +179,7 @@ impl Desk {
         played.verdict = Some(verdict(&Evidence { violation, is_complete: true, doubts: &doubts }));
         let mut doubts: Vec<_> = doubts.iter().map(|doubt| doubt.to_error().message).collect();
         for doubt in doubts.iter_mut() {
-            record.secrets().mask(doubt);
+            record.secrets().mask_message(doubt);
         }
         let moves = Plan::Moves { schedule: Schedule::of(record), has_fault: record.has_fault() };
         let serial = evaluator.serial_run().map(Record::steps);

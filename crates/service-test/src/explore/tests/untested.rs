@@ -7,12 +7,14 @@ use crate::report::doubt::Reason;
 use crate::world::driver::scripted::{Process, System};
 
 const ORDERS: &str = "create table orders (id bigint, state text); create table charge (id bigint);
-    create table price (amount bigint); insert into price values (2);";
+    create table price (amount bigint); insert into price values (2);
+    create table refund (id bigint); insert into refund values (7);";
 const CHARGED_ONCE: &str = "select count(*) <= 1 from interleave.calls";
 
 /// A request stores an order. Every 30 s, a timer in each process does `charge` for each new order.
 fn slow_timer(invariant: &str, charge: impl AsyncFn(Process) + Clone + 'static) -> Case {
     let system = System::default().route("/", async |process: Process| {
+        process.sql("select amount from price").await;
         process.sql("insert into orders values (1, 'new')").await;
         201
     });
@@ -49,6 +51,13 @@ fn a_table_that_only_a_slow_timer_changes_is_undecided() {
     let discount = async |process: Process| _ = process.sql("update price set amount = amount - 1").await;
     let case = slow_timer("select amount > 0 from price", discount);
     assert_eq!(case.undecided(), changed_only_by_timer("price"));
+}
+
+#[test]
+fn a_row_from_the_setup_does_not_hide_a_table_that_only_a_slow_timer_changes() {
+    let refund = async |process: Process| _ = process.sql("insert into refund values (1)").await;
+    let case = slow_timer("select count(*) <= 1 from refund join orders using (id)", refund);
+    assert_eq!(case.undecided(), changed_only_by_timer("refund"));
 }
 
 #[test]
@@ -103,6 +112,7 @@ fn a_webhook_waits_for_its_call_but_not_for_the_booking() {
     let outcome = refund(false, "after_call = '/refunds'").assert(Broken);
     let place = |text: &str| outcome.counterexample.iter().position(|step| step.contains(text)).unwrap();
     assert!(place("/refunds") < place("/webhook"), "{outcome:#?}");
+    assert!(!outcome.notes.contains("after_call"), "{}", outcome.notes);
 }
 
 #[test]
@@ -112,6 +122,12 @@ fn an_order_that_follows_from_an_id_is_named_and_can_be_switched_off() {
         outcome.caveats[0].starts_with("The webhook POST /webhook was sent only after a call to /refunds")
     );
     refund(true, "json = { id = 're_1' }\nafter_call = false").assert(Broken);
+}
+
+#[test]
+fn a_counterexample_with_a_webhook_before_a_call_names_the_key() {
+    let notes = refund(true, "json = { type = 'refunded' }").assert(Broken).notes;
+    assert!(notes.contains("add after_call = \"/refunds\" to its [[message]]"), "{notes}");
 }
 
 #[test]

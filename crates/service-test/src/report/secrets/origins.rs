@@ -1,6 +1,6 @@
 //! Masks random-looking tokens by where they came from, whatever their names.
 //!
-//! A token that a process sends to `{{outside}}` is a secret, unless the test file, a row or a response supplied it.
+//! A token that a process sends to `{{outside}}` or prints is a secret, unless the test file, a row or a response supplied it.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -8,9 +8,10 @@ use std::rc::Rc;
 
 use fake_brokers::Act;
 
-use super::{ELLIPSIS, Secrets};
+use super::{ELLIPSIS, Mask, Secrets};
 use crate::file::{Body, Content, Parts};
 use crate::limits::SECRETS_LEARNED_MAX;
+use crate::process::OUTPUT_HEADING;
 use crate::step::{Fault, Http, Reply, StepBody};
 use crate::transport::outside::tokens::{SentTokens, is_random, long_tokens, random_pieces, unescaped};
 
@@ -52,6 +53,25 @@ impl Origins {
 }
 
 impl Secrets {
+    /// Masks what a process has printed. A process may log a key from its configuration without ever sending it.
+    pub(crate) fn mask_output(&self, output: &mut String) {
+        self.mask(output);
+        for span in long_tokens(output).into_iter().rev() {
+            if is_random(&output[span.clone()], |piece| !self.origins.is_supplied(piece)) {
+                output.replace_range(span, &Mask::Plain.text());
+            }
+        }
+    }
+
+    /// Masks one of our messages, which may end with a quote of a process's output.
+    pub(crate) fn mask_message(&self, message: &mut String) {
+        let start = message.find(OUTPUT_HEADING).unwrap_or(message.len());
+        let mut output = message.split_off(start);
+        self.mask(message);
+        self.mask_output(&mut output);
+        message.push_str(&output);
+    }
+
     /// Learns what a step gives to a process, or what a call sends. The steps must come in their order, so that a key
     /// stays secret if a process stores it after the call, and reads it again.
     pub(super) fn learn_origins(&mut self, step: &StepBody) {
