@@ -1,5 +1,6 @@
 //! Classroom features: the teacher's page, talks, votes and screens that follow the teacher.
 //!
+//! - `owner` has the `Class`, which holds all of this state, moves the talk, and resets and stores the class.
 //! - `login` admits other machines; `room` is the teacher's page with the join code and the guests.
 //! - `welcome` is the guests' page. It shows or opens the `activity` that the teacher has set.
 //! - `roster` keeps the guests and their work; `progress` assigns that work and shows it on the projector.
@@ -23,6 +24,7 @@ pub(crate) mod follow;
 mod judged;
 pub(crate) mod links;
 pub(crate) mod login;
+mod owner;
 pub mod plain;
 mod progress;
 pub(crate) mod remote;
@@ -31,14 +33,14 @@ pub(crate) mod roster;
 pub(crate) mod scripts;
 pub(crate) mod shop;
 mod slides;
-mod snapshot;
+pub(crate) mod snapshot;
 pub mod talk;
 mod vote;
 mod welcome;
 
 use app::frame::Location;
 use axum::Router;
-use axum::extract::Request;
+use axum::extract::{Request, State};
 use axum::http::{StatusCode, header};
 use axum::middleware::{Next, from_fn};
 use axum::response::{IntoResponse, Response};
@@ -46,28 +48,19 @@ use axum::routing::get;
 use leptos::prelude::*;
 
 use crate::http::headers::PageNonce;
-use crate::http::share::Share;
 use crate::state::AppState;
+pub(crate) use owner::Class;
+pub use owner::ClassOptions;
 use plain::{Layout, LinkButton};
 use room::not_shared;
-use talk::Talk;
 
 /// The pages that need a shared server.
 const CLASS_PAGES: [&str; 6] = ["/join", "/room", "/room/ask", "/talk", vote::VOTE, welcome::WELCOME];
 
-/// The paths of the classroom's pages that a talk can show.
+/// The paths of the classroom's pages.
 fn pages() -> impl Iterator<Item = &'static str> {
     let others = [progress::PROJECTOR, buy::INVITATION, "/follow", "/talk/notes", "/api/docs"];
     CLASS_PAGES.into_iter().chain(others).chain(slides::Slide::ALL.map(slides::Slide::path))
-}
-
-/// The classroom options of `serve`.
-#[derive(Debug, Default)]
-pub struct Class {
-    /// The join code and teacher key of a shared server.
-    pub share: Option<Share>,
-    /// The talk that `--playlist` loaded.
-    pub talk: Option<Talk>,
 }
 
 /// Returns the routes of the classroom's pages.
@@ -83,6 +76,12 @@ pub fn routes(state: AppState) -> Router {
         .merge(join_fallback.unwrap_or_default())
         .layer(from_fn(move |request, next| html_errors(is_shared, request, next)))
         .with_state(state)
+}
+
+/// Holds a response back until the class that it shows or confirms is stored.
+pub(crate) async fn hold_response(State(state): State<AppState>, response: Response) -> Response {
+    state.class.until_stored().await;
+    response
 }
 
 /// Turns 403 and 404 responses of classroom pages into HTML for browsers. Other clients get problem+json.

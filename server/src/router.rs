@@ -35,10 +35,10 @@ pub(crate) fn router(state: AppState) -> Router {
         .layer(from_fn_with_state(state.clone(), check_host))
         .layer(from_fn_with_state(state.clone(), login::check))
         .layer(from_fn_with_state(GuestQuota::new(state.share.clone()), guest_quota::enforce))
-        .layer(map_response_with_state(state.clone(), class::file::hold_response));
+        .layer(map_response_with_state(state.clone(), class::hold_response));
     pages::router(&state)
         .layer(map_request_with_state(state.clone(), class::scripts::attach))
-        .merge(login::routes(state.share.as_ref()).layer(Extension(state.room.clone())))
+        .merge(login::routes(state.share.as_ref()).layer(Extension(state.class.roster.clone())))
         .merge(class::routes(state.clone()))
         .merge(api::at_root(state.clone()))
         // `nest` does not match its own root with a trailing slash, which would get an HTML page.

@@ -4,15 +4,14 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::OptionFuture;
 use lab_runner::LabRunner;
 use tokio::net::TcpListener;
 use tokio::time::{Instant, sleep, timeout_at};
 use tokio_util::sync::CancellationToken;
 
 use crate::api::scripts::runner::Runner;
-use crate::class::Class;
 use crate::class::file::ClassFile;
+use crate::class::{Class, ClassOptions, snapshot};
 use crate::exercises::Library;
 use crate::http::connections::{self, ConnectionLimits};
 use crate::pages::site::Site;
@@ -32,7 +31,7 @@ pub struct ServerConfig {
     /// The files that browsers load.
     pub site: Site,
     /// The options for sharing and talks.
-    pub class: Class,
+    pub class: ClassOptions,
     /// Where the server keeps its class or its talk.
     pub class_file: Option<ClassFile>,
     /// The database servers on which users' SQL scripts may run.
@@ -45,7 +44,7 @@ impl Default for ServerConfig {
     fn default() -> Self {
         Self {
             site: Site::none(),
-            class: Class::default(),
+            class: ClassOptions::default(),
             class_file: None,
             engines: Engines::default(),
             exercises: Library::default(),
@@ -65,15 +64,13 @@ pub async fn serve(
 ) -> io::Result<()> {
     let ServerConfig { site, class, class_file, engines, exercises } = config;
     open_files::raise_limit();
+    let class = Class::new(class, class_file);
     let state = AppState::new(lab.clone(), listener.local_addr()?, site, class, stop.clone());
     let scripts = Arc::new(Runner::new(engines, stop.clone()).with_postgres_of(lab.clone()));
-    let (exercises, class_file) = (Arc::new(exercises), class_file.map(Arc::new));
-    let state = AppState { scripts: scripts.clone(), exercises, class_file, ..state };
+    let state = AppState { scripts: scripts.clone(), exercises: Arc::new(exercises), ..state };
+    snapshot::continue_earlier_class(&state);
     let served = CancellationToken::new();
-    let saving = state.class_file.clone().map(|file| {
-        file.restore(&state);
-        tokio::spawn(file.keep_current(state.clone(), served.clone()))
-    });
+    let saving = tokio::spawn(state.class.clone().keep_stored(served.clone()));
     let (samples, shops) = (state.samples.clone(), state.shops.clone());
     let sample_task = tokio::spawn({
         let lab = lab.clone();
@@ -99,7 +96,7 @@ pub async fn serve(
     // All at once, so that an engine that is down does not use up the time of the others.
     let end = stopped_at + SHUTDOWN_TIMEOUT;
     tokio::join!(
-        finish_by(end, OptionFuture::from(saving), "the class was not saved"),
+        finish_by(end, saving, "the class was not saved"),
         finish_by(end, scripts.close(), "some scripts did not drop their scratch databases"),
         finish_by(end, shops.close(), "the dashboard's systems did not remove all their tables and topics"),
         finish_by(end, lab.close(), "some runs, which the next start marks as interrupted, did not end"),

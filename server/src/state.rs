@@ -2,7 +2,6 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::AtomicUsize;
 
 use axum::http::HeaderMap;
 use lab_runner::LabRunner;
@@ -16,11 +15,6 @@ use crate::api::rate_limit::RateLimiter;
 use crate::api::scripts::runner::Runner;
 use crate::api::shops::owners::Owners;
 use crate::class::Class;
-use crate::class::ballot::Ballot;
-use crate::class::file::ClassFile;
-use crate::class::follow::Lead;
-use crate::class::roster::Roster;
-use crate::class::talk::Talk;
 use crate::exercises::Library;
 use crate::http::guard::Hosts;
 use crate::http::share::{Role, Share};
@@ -48,20 +42,10 @@ pub struct AppState {
     pub site: Arc<Site>,
     /// The host names that the server accepts.
     pub hosts: Arc<Hosts>,
-    /// The credentials, if the server is shared.
+    /// The class's credentials, by which every request is checked; none unless the server is shared.
     pub share: Option<Arc<Share>>,
-    /// The talk, if one is loaded.
-    pub talk: Option<Arc<Talk>>,
-    /// The number of the stop that the presenter opened last, or 0 before the first.
-    pub talk_stop: Arc<AtomicUsize>,
-    /// The page that following screens show.
-    pub lead: Arc<Lead>,
-    /// The class's questions and votes.
-    pub ballot: Arc<Ballot>,
-    /// The guests, their work, and what the teacher asks of them.
-    pub room: Arc<Roster>,
-    /// Where the class or the talk is kept.
-    pub class_file: Option<Arc<ClassFile>>,
+    /// The talk, the guests and their votes.
+    pub(crate) class: Arc<Class>,
     /// The rate limit of each session.
     pub rate_limiter: Arc<RateLimiter>,
     /// The queue of requests that need many runs: matrices and explorations.
@@ -82,14 +66,14 @@ pub struct AppState {
 
 impl AppState {
     /// The state of a server that listens on `address`.
-    pub fn new(
+    pub(crate) fn new(
         lab: LabRunner,
         address: SocketAddr,
         site: Site,
         class: Class,
         stop: CancellationToken,
     ) -> Self {
-        let share = class.share.map(Arc::new);
+        let share = class.share();
         Self {
             shops: Shops::new(lab.clone()),
             owners: Owners::default(),
@@ -100,12 +84,7 @@ impl AppState {
             site: Arc::new(site),
             hosts: Arc::new(Hosts::of(address, share.clone())),
             share,
-            talk: class.talk.map(Arc::new),
-            talk_stop: Arc::default(),
-            lead: Arc::default(),
-            ballot: Arc::default(),
-            room: Arc::default(),
-            class_file: None,
+            class: Arc::new(class),
             rate_limiter: Arc::default(),
             trials: Arc::default(),
             feeds: Arc::new(Semaphore::new(FEEDS_MAX)),

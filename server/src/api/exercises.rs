@@ -131,7 +131,7 @@ async fn attempt(
         Err(_) => None,
     };
     if let Some(graded) = graded {
-        state.room.record_attempt(&headers, &named.exercise().about.name, &sql, graded);
+        state.class.roster.record_attempt(&headers, &named.exercise().about.name, &sql, graded);
     }
     Ok(with_session(&learner.session, result?))
 }

@@ -125,7 +125,7 @@ async fn set_page(
     if !leads(&state, &headers) {
         return Ok(Json(Followed::default()));
     }
-    state.lead.set(page, look);
+    state.class.lead.set(page, look);
     followed_page(&state).await.map(Json)
 }
 

@@ -18,7 +18,6 @@ use super::calls::{Call, Content, Limit, SuccessResponse};
 use super::feed::socket::{DeliveryOptions, Disconnect, FeedSocket};
 use super::feed::{CLIENT_MESSAGE_BYTES_MAX, permit};
 use crate::class::activity::Activity;
-use crate::class::file::until_stored;
 use crate::class::follow::leads;
 use crate::class::remote::{Presence, RemoteFrame};
 use crate::class::room::origin;
@@ -121,7 +120,7 @@ async fn show(State(state): State<AppState>, headers: HeaderMap) -> Result<Json<
     if !leads(&state, &headers) {
         return Err(ApiError::NotToldHere);
     }
-    Ok(Json(RoomStatus { guests: state.room.guests() }))
+    Ok(Json(RoomStatus { guests: state.class.roster.guests() }))
 }
 
 async fn open(
@@ -154,11 +153,11 @@ async fn send_frames(
     headers: &HeaderMap,
 ) -> Result<(), Disconnect> {
     let guest = guest_id(headers).filter(|_| !leads(state, headers));
-    let _presence = guest.and_then(|id| state.room.connect(id));
+    let _presence = guest.and_then(|id| state.class.roster.connect(id));
     let teachers = state.share.as_ref().filter(|_| state.is_teacher(headers));
     let join_address = teachers.map(|share| origin(state, share, headers));
-    let mut changes = state.room.changes();
-    let mut remote_changes = state.room.remote.changes();
+    let mut changes = state.class.roster.changes();
+    let mut remote_changes = state.class.roster.remote.changes();
     let mut last = None;
     let mut window = None;
     loop {
@@ -168,17 +167,17 @@ async fn send_frames(
         }
         let all_changes = *changes.borrow_and_update();
         let frame = RoomFrame {
-            revision: if guest.is_some() { state.room.announcements() } else { all_changes },
-            activity: state.room.activity(),
+            revision: if guest.is_some() { state.class.roster.announcements() } else { all_changes },
+            activity: state.class.roster.activity(),
             is_guest: guest.is_some(),
-            room: teachers.map(|_| RoomStatus { guests: state.room.guests() }),
+            room: teachers.map(|_| RoomStatus { guests: state.class.roster.guests() }),
             join_address: join_address.clone(),
             join_code: teachers.map(|share| share.code().to_owned()),
-            projector_moves: teachers.map(|_| state.room.projector_moves()),
-            remote: teachers.map(|_| state.room.remote.frame()),
+            projector_moves: teachers.map(|_| state.class.roster.projector_moves()),
+            remote: teachers.map(|_| state.class.roster.remote.frame()),
         };
         if last.as_ref() != Some(&frame) {
-            until_stored(state).await;
+            state.class.until_stored().await;
             socket.send_json(&frame).await?;
             last = Some(frame);
             sleep(FRAME_INTERVAL).await;
@@ -189,7 +188,7 @@ async fn send_frames(
                 // A window that can be the projector sends its id, and an empty text when it no longer can.
                 if let Some(id) = heard?.filter(|_| teachers.is_some()) {
                     drop(window.take());
-                    window = (!id.is_empty()).then(|| Presence::new(&state.room, id.to_string()));
+                    window = (!id.is_empty()).then(|| Presence::new(&state.class.roster, id.to_string()));
                 }
             }
             // The state holds the sender, so this cannot fail.

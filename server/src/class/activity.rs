@@ -18,6 +18,8 @@ pub(super) const CHALLENGES: &str = "/challenges/";
 pub(super) const INCIDENTS: &str = "/incidents/";
 /// The key in a dashboard's address that opens the flash sale.
 pub(super) const SALE_KEY: &str = "sale";
+/// The key in a dashboard's address that names a scene.
+pub(super) const SCENE_KEY: &str = "scene";
 
 /// The kind of an activity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -94,7 +96,7 @@ impl Activity {
         if awaits_sale || path == INVITATION {
             return Self { awaits_sale, ..Self::buy() };
         }
-        let is_scene = query_value(link, "scene").is_some() || path.starts_with(LESSONS);
+        let is_scene = query_value(link, SCENE_KEY).is_some() || path.starts_with(LESSONS);
         match Self::task(state, path) {
             // The link may name a case.
             Some(task) if task.kind == Kind::Incident => Self { page: link.to_owned(), ..task },

@@ -26,7 +26,7 @@ const RUNS_MAX: usize = 8;
 
 /// A vote on the outcome of one run.
 #[derive(Debug, Clone)]
-pub struct Question {
+pub(crate) struct Question {
     /// The question's number, from 1. Each vote names it.
     pub number: u64,
     /// The address of the lab or of the lesson's part that it is about.
@@ -89,7 +89,7 @@ impl Question {
     }
 
     /// The total number of votes.
-    pub fn votes(&self) -> usize {
+    pub(crate) fn votes(&self) -> usize {
         self.votes.len()
     }
 
@@ -127,7 +127,7 @@ pub(super) enum VoteRejection {
 
 /// The questions so far. The last one is the current question.
 #[derive(Debug, Default)]
-pub struct Ballot {
+pub(crate) struct Ballot {
     questions: Mutex<VecDeque<Question>>,
     /// Counts evicted questions too, so that a stale page cannot vote on another question.
     asked: AtomicU64,
@@ -152,12 +152,12 @@ impl Ballot {
     }
 
     /// A copy of the current question.
-    pub fn question(&self) -> Option<Question> {
+    pub(crate) fn question(&self) -> Option<Question> {
         self.questions.lock().back().cloned()
     }
 
     /// Returns the latest earlier question whose vote was closed by a run.
-    pub fn before(&self) -> Option<Question> {
+    pub(crate) fn before(&self) -> Option<Question> {
         self.questions.lock().iter().rev().skip(1).find(|question| !question.is_open()).cloned()
     }
 
@@ -180,7 +180,7 @@ impl Ballot {
     }
 
     /// Records a run that the leader started, if it matches a question.
-    pub fn started(&self, spec: &Spec, run: &str) {
+    pub(crate) fn started(&self, spec: &Spec, run: &str) {
         let mut questions = self.questions.lock();
         let asked = questions.iter_mut().rev().find(|question| is_same(&question.spec, spec));
         if let Some(question) = asked.filter(|question| question.takes_runs()) {
@@ -198,7 +198,7 @@ impl Ballot {
     }
 
     /// Deletes all questions.
-    pub fn clear(&self) {
+    pub(crate) fn clear(&self) {
         self.questions.lock().clear();
     }
 }

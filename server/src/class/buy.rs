@@ -11,6 +11,7 @@ use leptos::prelude::*;
 
 use super::activity::Activity;
 use super::room::{ROOM, join_instructions, join_qr_code, not_shared, origin, require_teacher};
+use super::shop::sale_began;
 use super::talk;
 use crate::class::plain::{Alert, Layout, LinkButton};
 use crate::http::problem::ApiError;
@@ -42,7 +43,7 @@ pub(super) fn countdown_button(state: &AppState) -> Option<AnyView> {
             <button id="countdown" class="button" data-testid="room-countdown">"Start countdown"</button>
         </form>
     };
-    state.room.activity().awaits_sale.then(|| form.into_any())
+    state.class.roster.activity().awaits_sale.then(|| form.into_any())
 }
 
 async fn start_sale(
@@ -51,12 +52,15 @@ async fn start_sale(
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     require_teacher(&state, &headers)?;
-    let guests = state.room.guests().iter().filter(|guest| guest.online).count();
+    let guests = state.class.roster.guests().iter().filter(|guest| guest.online).count();
     // A projector that connects late must not reset this sale.
-    state.room.await_console(None);
+    state.class.roster.await_console(None);
     let text = match state.owners.teachers(&state.shops) {
         Some(shop) => match shop.trigger(class_sale(guests as u64)).await {
-            Ok(_) => return Ok(Redirect::to(ROOM).into_response()),
+            Ok(_) => {
+                sale_began(&state, &headers, &shop);
+                return Ok(Redirect::to(ROOM).into_response());
+            }
             Err(error) => error.to_string(),
         },
         None => "Your shop is not running yet. It starts when the projector shows this stop's dashboard."
@@ -86,9 +90,9 @@ async fn invite(
 ) -> Result<Response, ApiError> {
     if query.as_deref() == Some(talk::FROM_DESK)
         && state.is_teacher(&headers)
-        && state.room.remote.has_projector()
+        && state.class.roster.remote.has_projector()
     {
-        state.room.move_projector(INVITATION.to_owned());
+        state.class.roster.move_projector(INVITATION.to_owned());
         return Ok(Redirect::to(ROOM).into_response());
     }
     // A talk links here, and talks are also rehearsed on servers that are not shared.
@@ -102,7 +106,7 @@ async fn invite(
         .into_any()
     } else {
         let instructions = join_instructions(&state, require_teacher(&state, &headers)?, &headers, BUY);
-        state.room.set_activity(Activity::buy());
+        state.class.roster.set_activity(Activity::buy());
         let status = match state.owners.teachers(&state.shops) {
             Some(_) => "Each press of Buy is a real order on your shop.",
             None => "You have no running shop yet. Open the dashboard to start one.",

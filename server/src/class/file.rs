@@ -5,23 +5,19 @@
 mod archive;
 
 use std::fs::{self, File, OpenOptions};
+use std::future::pending;
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::Duration;
 
-use axum::extract::State;
-use axum::response::Response;
 use parking_lot::Mutex;
 use serde::Deserialize;
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
-use tokio_util::sync::CancellationToken;
 
 use super::snapshot::{SavedClass, VERSION};
 use crate::http::share::Share;
-use crate::state::AppState;
 
 const NAME: &str = "class.json";
 /// The file of a talk on a server that is not shared. A rehearsal must not replace the class.
@@ -107,11 +103,8 @@ impl ClassFile {
         }
     }
 
-    /// Brings back the class of the last start.
-    pub(crate) fn restore(&self, state: &AppState) {
-        if let Some(earlier) = self.earlier.lock().take() {
-            earlier.restore(state);
-        }
+    pub(super) fn take_earlier(&self) -> Option<SavedClass> {
+        self.earlier.lock().take()
     }
 
     /// Copies the class to the archive, if it has guests.
@@ -126,49 +119,30 @@ impl ClassFile {
         Some(format!("The class is not being saved, so a restart would lose its latest changes. {error}."))
     }
 
-    /// Writes the class now, after each change, and once more when `served` is cancelled. The changes that arrive
-    /// during one write share the next.
-    pub(crate) async fn keep_current(self: Arc<Self>, state: AppState, served: CancellationToken) {
-        let mut changes = state.room.changes();
-        loop {
-            let is_last = served.is_cancelled();
-            let (count, class) = {
-                let _no_move = state.room.remote.begin_move().await;
-                let count = *changes.borrow_and_update();
-                (count, SavedClass::of(&state))
-            };
-            let path = self.path.clone();
-            let written = spawn_blocking(move || write(&path, &serde_json::to_vec(&class)?)).await;
-            let error = written.map_err(io::Error::other).flatten().err();
-            let error = error.map(|error| format!("{}: {error}", self.path.display()));
-            let has_failed = error.is_some();
-            let before = self.written.send_replace(Written { changes: count, error });
-            if let Some(problem) = self.problem().filter(|_| before.error.is_none()) {
-                tracing::warn!("{problem}");
-            }
-            if is_last {
-                return;
-            }
-            tokio::select! {
-                _ = changes.changed() => {}
-                () = sleep(RETRY_INTERVAL), if has_failed => {}
-                () = served.cancelled() => {}
-            }
+    /// Writes a class that includes this number of changes.
+    pub(super) async fn store(&self, class: SavedClass, changes: u64) {
+        let path = self.path.clone();
+        let written = spawn_blocking(move || write(&path, &serde_json::to_vec(&class)?)).await;
+        let error = written.map_err(io::Error::other).flatten().err();
+        let error = error.map(|error| format!("{}: {error}", self.path.display()));
+        let before = self.written.send_replace(Written { changes, error });
+        if before.error.is_none()
+            && let Some(problem) = self.problem()
+        {
+            tracing::warn!("{problem}");
         }
     }
-}
 
-/// Waits until every change so far is stored, or its write has failed.
-pub(crate) async fn until_stored(state: &AppState) {
-    let Some(file) = &state.class_file else { return };
-    let (changes, mut written) = (*state.room.changes().borrow(), file.written.subscribe());
-    let _ = timeout(WAIT_MAX, written.wait_for(|written| written.changes >= changes)).await;
-}
+    /// Waits until a failed write should be tried again. After a write that has succeeded, that is never.
+    pub(super) async fn until_retry(&self) {
+        if self.problem().is_some() { sleep(RETRY_INTERVAL).await } else { pending().await }
+    }
 
-/// Holds a response back until the class that it shows or confirms is stored.
-pub(crate) async fn hold_response(State(state): State<AppState>, response: Response) -> Response {
-    until_stored(&state).await;
-    response
+    /// Waits until a write that includes this number of changes has ended.
+    pub(super) async fn until_written(&self, changes: u64) {
+        let mut written = self.written.subscribe();
+        let _ = timeout(WAIT_MAX, written.wait_for(|written| written.changes >= changes)).await;
+    }
 }
 
 fn is_over(path: &Path) -> bool {

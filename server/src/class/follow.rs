@@ -28,12 +28,14 @@ pub(crate) const RUNS: &str = "/runs/";
 pub(crate) const COMPARE: &str = "/compare?";
 /// The key in a dashboard's address that names its shop.
 pub(crate) const SHOP: &str = "system=";
+/// The title of a screen that has nothing to show.
+const WAITING: &str = "Waiting for a run";
 /// The polling interval of a waiting screen, in seconds.
 const POLL_INTERVAL_S: u32 = 2;
 
 /// The leader's current page and view state.
 #[derive(Debug, Default)]
-pub struct Lead {
+pub(crate) struct Lead {
     current: Mutex<(Option<String>, ViewState)>,
 }
 
@@ -69,21 +71,21 @@ pub(crate) fn lead(state: &AppState, headers: &HeaderMap, RunSummary { id, spec,
         // A comparison page reports its own address.
         let from = headers.get(REFERER).and_then(|from| from.to_str().ok()).unwrap_or_default();
         if !from.contains(COMPARE) {
-            state.lead.set(
+            state.class.lead.set(
                 format!("{RUNS}{id}"),
                 ViewState { picture: super::vote::picture_of(from), ..ViewState::default() },
             );
         }
-        state.ballot.started(spec, id);
-        state.room.announce();
+        state.class.ballot.started(spec, id);
+        state.class.roster.announce();
     }
 }
 
 /// If the caller is the leader, sends following screens to the dashboard of the shop that it started or changed.
 pub(crate) fn lead_to_shop(state: &AppState, headers: &HeaderMap, shop: &str) {
-    let is_followed = state.lead.get().0.as_deref().and_then(shop_of) == Some(shop);
+    let is_followed = state.class.lead.get().0.as_deref().and_then(shop_of) == Some(shop);
     if leads(state, headers) && !is_followed && !state.shops.is_preview(shop) {
-        state.lead.set(format!("{DASHBOARD}?{SHOP}{shop}"), ViewState::default());
+        state.class.lead.set(format!("{DASHBOARD}?{SHOP}{shop}"), ViewState::default());
     }
 }
 
@@ -105,7 +107,7 @@ pub(super) fn routes() -> Router<AppState> {
 
 /// Returns the page that following screens show. It is empty if the run or the shop is gone.
 pub(crate) async fn followed_page(state: &AppState) -> Result<Followed, ApiError> {
-    let (Some(page), look) = state.lead.get() else { return Ok(Followed::default()) };
+    let (Some(page), look) = state.class.lead.get() else { return Ok(Followed::default()) };
     let run = page.strip_prefix(RUNS).map(str::to_owned);
     if let Some(run) = &run
         && state.lab.run(run).await?.is_none()
@@ -123,7 +125,16 @@ async fn redirect_to_leader(State(state): State<AppState>, layout: Layout) -> Re
     if let Some(page) = followed_page(&state).await?.page {
         return Ok(Redirect::to(&page).into_response());
     }
-    let body =
-        view! { <p>"Nothing is running yet. The next run or dashboard will appear here automatically."</p> };
-    Ok(layout.polled("Waiting for a run", POLL_INTERVAL_S, body).into_response())
+    let waiting = match state.class.current_stop() {
+        Some(stop) => {
+            let body = view! { <p>"Watch the teacher's screen. The next run or dashboard will appear here automatically."</p> };
+            // The title of a vote's stop may give the answer away.
+            layout.polled(if stop.ask { WAITING } else { &stop.title }, POLL_INTERVAL_S, body)
+        }
+        None => {
+            let body = view! { <p>"Nothing is running yet. The next run or dashboard will appear here automatically."</p> };
+            layout.polled(WAITING, POLL_INTERVAL_S, body)
+        }
+    };
+    Ok(waiting.into_response())
 }

@@ -63,7 +63,7 @@ pub(super) fn routes() -> Router<AppState> {
 
 /// Sends following screens to the projector's page.
 pub(super) fn lead_to_projector(state: &AppState) {
-    state.lead.set(PROJECTOR.to_owned(), ViewState::default());
+    state.class.lead.set(PROJECTOR.to_owned(), ViewState::default());
 }
 
 async fn assign(
@@ -73,9 +73,9 @@ async fn assign(
 ) -> Result<Redirect, ApiError> {
     require_teacher(&state, &headers)?;
     let unknown = || ApiError::NoSuchPath(format!("{} that guests can work on", clip(&page)));
-    state.room.set_activity(Activity::task(&state, &page).ok_or_else(unknown)?);
+    state.class.roster.set_activity(Activity::task(&state, &page).ok_or_else(unknown)?);
     lead_to_projector(&state);
-    state.room.move_projector(PROJECTOR.to_owned());
+    state.class.roster.move_projector(PROJECTOR.to_owned());
     Ok(Redirect::to(ROOM))
 }
 
@@ -87,7 +87,7 @@ async fn report(
 ) -> Result<StatusCode, ApiError> {
     let Some(guest) = guest_id(&headers) else { return Ok(StatusCode::NO_CONTENT) };
     let Some(run) = run else {
-        state.room.start(guest, &page);
+        state.class.roster.start(guest, &page);
         return Ok(StatusCode::NO_CONTENT);
     };
     let catalog = state.lab.catalog();
@@ -98,7 +98,7 @@ async fn report(
     let is_solved = judged.is_some_and(|(entries, verdict)| {
         challenge.outcome(&run.spec, &verdict, struck(&entries), &catalog) == ChallengeResult::Solved
     });
-    state.room.record_run(guest, &page, is_solved);
+    state.class.roster.record_run(guest, &page, is_solved);
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -110,7 +110,7 @@ async fn preview(
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     require_teacher(&state, &headers)?;
-    let Some(attempt) = number.parse().ok().and_then(|number| state.room.attempt(number)) else {
+    let Some(attempt) = number.parse().ok().and_then(|number| state.class.roster.attempt(number)) else {
         return Ok(attempt_is_gone(&layout));
     };
     let body = view! {
@@ -138,11 +138,11 @@ async fn show(
     Form(ShowForm { attempt }): Form<ShowForm>,
 ) -> Result<Response, ApiError> {
     require_teacher(&state, &headers)?;
-    let found = attempt.and_then(|number| state.room.attempt(number));
+    let found = attempt.and_then(|number| state.class.roster.attempt(number));
     if attempt.is_some() && found.is_none() {
         return Ok(attempt_is_gone(&layout));
     }
-    state.room.show(found);
+    state.class.roster.show(found);
     lead_to_projector(&state);
     Ok(Redirect::to(ROOM).into_response())
 }
@@ -165,7 +165,7 @@ async fn projector(
     RawQuery(query): RawQuery,
     headers: HeaderMap,
 ) -> Response {
-    if query.as_deref() == Some(FOLLOWS) && !state.lead.is_at(PROJECTOR) {
+    if query.as_deref() == Some(FOLLOWS) && !state.class.lead.is_at(PROJECTOR) {
         return Redirect::to("/follow").into_response();
     }
     projector_page(&state, &layout, &headers).into_response()
@@ -180,17 +180,17 @@ fn projector_page(state: &AppState, layout: &Layout, headers: &HeaderMap) -> Htm
         };
         return layout.page("Join the class", body);
     };
-    let (activity, guests) = (state.room.activity(), state.room.guests());
+    let (activity, guests) = (state.class.roster.activity(), state.class.roster.guests());
     let navigation = state.is_teacher(headers).then(|| talk::navigation(state, layout));
     let title = if activity.is_task() { activity.title.as_str() } else { "Join the class" };
     let headline = headline(&activity, &guests);
     let headline =
         view! { <p role="status" class="headline" data-testid="room-headline">{headline}</p> }.into_any();
-    let content = match state.room.shown() {
+    let content = match state.class.roster.shown() {
         Some(attempt) => attempt_view(&attempt),
         None if activity.is_task() => {
             let is_stop =
-                clock::current_stop(state).is_some_and(|stop| path_of(&stop.link) == activity.path());
+                state.class.current_stop().is_some_and(|stop| path_of(&stop.link) == activity.path());
             view! {
                 <div class="wall working">
                     {task_view(state, &activity)}

@@ -10,7 +10,7 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::routing::post;
 use axum::{Json, Router};
 use serde::{Deserialize, Serialize};
-use tokio::sync::{Mutex, MutexGuard, watch};
+use tokio::sync::watch;
 
 use super::room::require_teacher;
 use super::roster::Roster;
@@ -149,26 +149,15 @@ impl Drop for Presence<'_> {
     }
 }
 
-/// The link between the desk and the projector. Only its question is saved with the class.
+/// The link between the desk and the projector. It is not saved with the class.
 #[derive(Debug, Default)]
 pub(crate) struct Remote {
     relay: watch::Sender<Relay>,
-    moving: Mutex<()>,
-    question: parking_lot::Mutex<Option<String>>,
 }
 
 impl Remote {
     pub(crate) fn changes(&self) -> watch::Receiver<Relay> {
         self.relay.subscribe()
-    }
-
-    /// The link of the question for which the teacher has left the current stop.
-    pub(crate) fn question(&self) -> Option<String> {
-        self.question.lock().clone()
-    }
-
-    pub(crate) fn set_question(&self, link: Option<String>) {
-        *self.question.lock() = link;
     }
 
     pub(crate) fn has_projector(&self) -> bool {
@@ -178,11 +167,6 @@ impl Remote {
     pub(crate) fn frame(&self) -> RemoteFrame {
         let relay = self.relay.borrow();
         RemoteFrame { projector: relay.projector(Instant::now()).cloned(), presses: relay.presses.clone() }
-    }
-
-    /// Serializes the talk's moves. Two at once could leave the projector and the guests at different stops.
-    pub(crate) async fn begin_move(&self) -> MutexGuard<'_, ()> {
-        self.moving.lock().await
     }
 }
 
@@ -199,7 +183,8 @@ async fn press(
     Form(Press { control, .. }): Form<Press>,
 ) -> Result<StatusCode, ApiError> {
     require_teacher(&state, &headers)?;
-    let is_queued = state.room.remote.relay.send_if_modified(|relay| relay.press(control, Instant::now()));
+    let is_queued =
+        state.class.roster.remote.relay.send_if_modified(|relay| relay.press(control, Instant::now()));
     Ok(if is_queued { StatusCode::NO_CONTENT } else { StatusCode::CONFLICT })
 }
 
@@ -209,6 +194,6 @@ async fn report(
     Json(report): Json<Report>,
 ) -> Result<StatusCode, ApiError> {
     require_teacher(&state, &headers)?;
-    state.room.remote.relay.send_if_modified(|relay| relay.receive(report, Instant::now()));
+    state.class.roster.remote.relay.send_if_modified(|relay| relay.receive(report, Instant::now()));
     Ok(StatusCode::NO_CONTENT)
 }

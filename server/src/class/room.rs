@@ -3,7 +3,6 @@
 mod guests;
 mod steering;
 
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use axum::Router;
@@ -20,7 +19,6 @@ use shop::Shop;
 use tokio::time::sleep;
 
 use super::buy::{BUY, INVITATION};
-use super::progress::PROJECTOR;
 use super::vote::QUESTION;
 use super::{scripts, talk};
 use crate::class::plain::{Layout, LinkButton};
@@ -78,7 +76,7 @@ async fn room(
                 <button class="button">"Stop all systems and runs, and delete all votes, progress and unpinned runs"</button>
             </form>
         </details>
-        {talk::restart_button(&state).map(|button| view! { <details><summary>"Start the talk again"</summary>{button}</details> })}
+        {talk::restart_button(&state).map(|button| view! { <details><summary>"Start the talk again"</summary><p>"The guests stay, and lose their votes, scores and attempts."</p>{button}</details> })}
         <details>
             <summary>"Start a new class"</summary>
             <p>"A class that has guests stays in the data folder, as "<code>"class-DATE.json"</code>"."</p>
@@ -148,16 +146,8 @@ pub(super) fn join_qr_code(origin: &str, share: &Share, to: &str) -> String {
 
 /// Archives the class. Then it forgets the guests, their votes and the talk's stop, and changes the join code.
 async fn begin_class(State(state): State<AppState>, headers: HeaderMap) -> Result<Redirect, ApiError> {
-    let share = require_teacher(&state, &headers)?;
-    if let Some(file) = &state.class_file {
-        file.archive().await.map_err(ApiError::NoRoom)?;
-    }
-    share.renew_code();
-    state.ballot.clear();
-    state.lead.clear();
-    state.talk_stop.store(0, Ordering::Relaxed);
-    state.room.begin_class();
-    state.room.move_projector(PROJECTOR.to_owned());
+    require_teacher(&state, &headers)?;
+    state.class.begin_new(&state.shops).await.map_err(ApiError::NoRoom)?;
     Ok(Redirect::to(ROOM))
 }
 
@@ -171,9 +161,7 @@ async fn clear(
     let lab = &state.lab;
     // Cancel all runs first, so that a slow one does not delay the others.
     lab.cancel_all();
-    state.ballot.clear();
-    state.lead.clear();
-    state.room.clear();
+    state.class.clear().await;
     let shops = state.shops.all();
     let stopped = match shops.len() {
         0 => String::new(),

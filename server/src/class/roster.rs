@@ -7,7 +7,7 @@ mod tests;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 
 use axum::http::HeaderMap;
 use model::shop::CUSTOMER_CHARS_MAX;
@@ -20,7 +20,6 @@ use uuid::Uuid;
 pub(crate) use self::attempt::{Attempt, Graded, Mark};
 pub(crate) use self::saved::SavedRoom;
 use super::activity::{Activity, EXERCISES};
-use super::clock::Timing;
 use super::remote::Remote;
 use super::shop::ShopStart;
 use crate::http::cookies;
@@ -195,7 +194,6 @@ struct Room {
     announcements: u64,
     /// The attempt on the projector.
     shown: Option<Arc<Attempt>>,
-    timing: Option<Timing>,
     /// The page to which the teacher's desk has last sent the projector, and how often it has done that.
     projector_page: Option<String>,
     projector_moves: u64,
@@ -234,7 +232,7 @@ impl Room {
 
 /// The room of a shared server.
 #[derive(Debug, Default)]
-pub struct Roster {
+pub(crate) struct Roster {
     room: Mutex<Room>,
     /// Counts all changes.
     changes: watch::Sender<u64>,
@@ -366,26 +364,6 @@ impl Roster {
         }
     }
 
-    /// Starts the timer of a talk's stop, and the talk's clock unless that runs.
-    pub(crate) fn begin_stop(&self) {
-        self.change(|room| {
-            let now = SystemTime::now();
-            room.timing =
-                Some(Timing { talk_began: room.timing.map_or(now, |it| it.talk_began), stop_began: now });
-        });
-    }
-
-    /// Returns to the time before a talk's first stop.
-    pub(crate) fn begin_talk(&self) {
-        self.change(|room| (room.timing, room.projector_page) = (None, None));
-        self.remote.set_question(None);
-        self.set_activity(Activity::default());
-    }
-
-    pub(crate) fn timing(&self) -> Option<Timing> {
-        self.lock().timing
-    }
-
     /// Makes the teacher's other windows open this page.
     pub(crate) fn move_projector(&self, page: String) {
         self.change(|room| {
@@ -397,6 +375,10 @@ impl Roster {
     /// Records the page that the projector has opened with its own keys.
     pub(crate) fn set_projector_page(&self, page: String) {
         self.change(|room| room.projector_page = Some(page));
+    }
+
+    pub(super) fn forget_projector_page(&self) {
+        self.change(|room| room.projector_page = None);
     }
 
     pub(crate) fn projector_page(&self) -> Option<String> {
@@ -431,10 +413,13 @@ impl Roster {
         self.lock().shown.clone()
     }
 
-    /// Forgets all work, and the guests who have left.
-    pub(crate) fn clear(&self) {
+    pub(super) fn forget_absent_guests(&self) {
+        self.change(|room| room.guests.retain(|guest| guest.is_online(Instant::now())));
+    }
+
+    /// Forgets the guests' scores and attempts, and what the teacher asks of them.
+    pub(super) fn forget_work(&self) {
         self.change(|room| {
-            room.guests.retain(|guest| guest.is_online(Instant::now()));
             for guest in &mut room.guests {
                 guest.work.clear();
                 guest.attempts.clear();
@@ -444,8 +429,8 @@ impl Roster {
         self.set_activity(Activity::default());
     }
 
-    /// Forgets all guests, and the clock.
-    pub(crate) fn begin_class(&self) {
+    /// Forgets all guests.
+    pub(super) fn begin_class(&self) {
         self.change(|room| {
             let Room { announcements, projector_moves, .. } = *room;
             *room = Room { announcements, projector_moves, ..Room::default() };

@@ -1,7 +1,5 @@
 //! Chooses the scripts that a class or a talk adds to every page.
 
-use std::sync::atomic::Ordering;
-
 use app::frame::ClassScripts;
 use axum::extract::{Request, State};
 use axum::http::HeaderMap;
@@ -9,7 +7,6 @@ use serde_json::json;
 
 use super::activity::Kind;
 use super::ballot::Question;
-use super::clock::current_stop;
 use super::follow::leads;
 use super::vote::question_text;
 use crate::state::AppState;
@@ -20,6 +17,7 @@ const PRESENTER: &str = concat!(
     include_str!("scripts/steps.js"),
     include_str!("scripts/slide.js"),
     include_str!("scripts/projector.js"),
+    include_str!("scripts/history.js"),
 );
 pub(super) const DESK: &str = include_str!("scripts/desk.js");
 
@@ -33,21 +31,21 @@ pub(crate) async fn attach(State(state): State<AppState>, mut request: Request) 
 
 /// The scripts for this client; none on a server that has neither a class nor a talk.
 pub(super) fn for_client(state: &AppState, headers: &HeaderMap) -> Option<ClassScripts> {
-    if state.share.is_none() && state.talk.is_none() {
+    if state.share.is_none() && state.class.talk().is_none() {
         return None;
     }
     if !leads(state, headers) {
         return Some(ClassScripts::new(CONNECTION, String::new()));
     }
-    let (stop, is_voting) = (current_stop(state), state.room.activity().kind == Kind::Vote);
+    let (stop, is_voting) = (state.class.current_stop(), state.class.roster.activity().kind == Kind::Vote);
     let question = match stop.filter(|stop| stop.ask && state.share.is_none()) {
         Some(stop) => Question::at(&stop.link, &state.lab).ok(),
-        None => state.ballot.question().filter(|_| is_voting),
+        None => state.class.ballot.question().filter(|_| is_voting),
     };
     let talk = json!({
-        "stop": state.talk_stop.load(Ordering::Relaxed),
-        "stops": state.talk.as_ref().map_or(0, |talk| talk.stops.len()),
-        "is_interrupted": state.room.remote.question().is_some(),
+        "stop": state.class.stop_number(),
+        "stops": state.class.talk().map_or(0, |talk| talk.stops.len()),
+        "is_interrupted": state.class.position().interruption.is_some(),
         "link": stop.map(|stop| &stop.link),
         "title": stop.map(|stop| &stop.title),
         "caption": stop.map(|stop| &stop.caption),

@@ -15,6 +15,7 @@ use super::follow::{FOLLOWS, leads};
 use super::links::path_of;
 use super::plain::{Layout, with_code};
 use super::roster::Score;
+use super::talk::Stop;
 use super::{clock, talk};
 use crate::state::AppState;
 
@@ -82,8 +83,14 @@ impl Slide {
         }
     }
 
-    fn title(self, state: &AppState) -> &'static str {
+    /// The talk's current stop, if it shows this slide.
+    fn stop(self, state: &AppState) -> Option<&Stop> {
+        state.class.current_stop().filter(|stop| path_of(&stop.link) == self.path())
+    }
+
+    fn title(self, state: &AppState) -> &str {
         match self {
+            _ if let Some(stop) = self.stop(state) => &stop.title,
             Self::Syntax => "How to read a handler",
             Self::Break => "Break",
             Self::Ending if has_results(state) => "Results and homework",
@@ -96,9 +103,7 @@ impl Slide {
         match self {
             Self::Syntax => syntax(),
             Self::Break => {
-                let is_current =
-                    clock::current_stop(state).is_some_and(|stop| path_of(&stop.link) == self.path());
-                let timer = clock::timer(state).filter(|_| is_current);
+                let timer = self.stop(state).and_then(|_| clock::timer(state));
                 view! { <div class="pause">{timer}<p>"Keep the class's page open. It moves on with the teacher."</p></div> }
                     .into_any()
             }
@@ -129,7 +134,7 @@ pub(super) fn routes() -> Router<AppState> {
 
 /// The projector's page. A following screen is redirected when the leader moves on.
 async fn show(slide: Slide, state: AppState, layout: Layout, uri: Uri, headers: HeaderMap) -> Response {
-    if uri.query() == Some(FOLLOWS) && !state.lead.is_at(slide.path()) {
+    if uri.query() == Some(FOLLOWS) && !state.class.lead.is_at(slide.path()) {
         return Redirect::to("/follow").into_response();
     }
     let navigation = leads(&state, &headers).then(|| talk::navigation(&state, &layout));
@@ -161,7 +166,7 @@ fn syntax() -> AnyView {
 /// The talk's tasks, in its order.
 fn tasks(state: &AppState) -> Vec<Activity> {
     let mut tasks = Vec::new();
-    for stop in state.talk.iter().flat_map(|talk| &talk.stops) {
+    for stop in state.class.talk().into_iter().flat_map(|talk| &talk.stops) {
         let task = Activity::task(state, path_of(&stop.link));
         tasks.extend(task.filter(|task| !tasks.contains(task)));
     }
@@ -171,11 +176,12 @@ fn tasks(state: &AppState) -> Vec<Activity> {
 /// Whether the class has had anything to solve or to vote on.
 fn has_results(state: &AppState) -> bool {
     let has_score = |score: Score| score.votes > 0 || !score.solved.is_empty();
-    !tasks(state).is_empty() || state.room.guests().iter().any(|guest| has_score(state.room.score(guest.id)))
+    !tasks(state).is_empty()
+        || state.class.roster.guests().iter().any(|guest| has_score(state.class.roster.score(guest.id)))
 }
 
 fn score(state: &AppState, guest: Uuid) -> AnyView {
-    let (mut tasks, score) = (tasks(state), state.room.score(guest));
+    let (mut tasks, score) = (tasks(state), state.class.roster.score(guest));
     let is_solved = |task: &Activity| score.solved.contains(&task.page);
     // A solved task counts even if the talk does not have it, or no longer.
     let mut others = Activity::tasks(state);
@@ -207,7 +213,8 @@ fn score(state: &AppState, guest: Uuid) -> AnyView {
 
 /// How many guests have solved each task. It names nobody.
 fn class_results(state: &AppState) -> AnyView {
-    let scores = Vec::from_iter(state.room.guests().iter().map(|guest| state.room.score(guest.id)));
+    let scores =
+        Vec::from_iter(state.class.roster.guests().iter().map(|guest| state.class.roster.score(guest.id)));
     let bar = |task: Activity| {
         let count = scores.iter().filter(|score| score.solved.contains(&task.page)).count();
         let (all, value) = (scores.len().max(1).to_string(), count.to_string());

@@ -1,13 +1,11 @@
 //! Converts the whole class to and from what its file holds.
 
-use std::sync::atomic::Ordering;
-
 use model::journal::wire::ViewState;
 use serde::{Deserialize, Serialize};
 
 use super::activity::{Activity, Kind};
 use super::ballot::SavedBallot;
-use super::clock::current_stop;
+use super::owner::{Arrival, Class, Position};
 use super::roster::SavedRoom;
 use super::talk::{SavedStop, involve_guests};
 use super::vote;
@@ -38,21 +36,19 @@ pub(super) struct SavedClass {
 }
 
 impl SavedClass {
-    pub(super) fn of(state: &AppState) -> Self {
-        let (followed, look) = state.lead.get();
+    pub(super) fn of(class: &Class) -> Self {
+        let Position { stop, timing, interruption } = class.position();
+        let (followed, look) = class.lead.get();
         Self {
             version: VERSION,
-            keys: state.share.as_ref().map(|share| share.keys()),
-            talk: state
-                .talk
-                .as_ref()
-                .map(|talk| (talk.title.clone(), state.talk_stop.load(Ordering::Relaxed))),
-            stop_title: current_stop(state).map(|stop| stop.title.clone()),
-            question: state.room.remote.question(),
-            ballot: state.ballot.saved(),
-            projector_page: state.room.projector_page(),
+            keys: class.keys(),
+            talk: class.talk().map(|talk| (talk.title.clone(), stop)),
+            stop_title: class.current_stop().map(|stop| stop.title.clone()),
+            question: interruption,
+            ballot: class.ballot.saved(),
+            projector_page: class.roster.projector_page(),
             followed: followed.map(|page| (page, look)),
-            room: state.room.saved(),
+            room: class.roster.saved(timing),
         }
     }
 
@@ -65,48 +61,56 @@ impl SavedClass {
     }
 
     /// Brings back the guests and their votes and, unless the talk is another, its stop and its screens.
-    pub(super) fn restore(self, state: &AppState) {
+    fn restore(self, state: &AppState) {
         let Self { talk, stop_title, question, ballot, projector_page, followed, room, .. } = self;
-        state.room.restore(room);
+        let class = &state.class;
+        let timing = room.timing;
+        class.roster.restore(room);
         let asked = ballot.current_link().or(question.as_deref()).map(str::to_owned);
-        state.ballot.restore(ballot, &state.lab);
-        if talk.as_ref().map(|(title, _)| title) != state.talk.as_ref().map(|talk| &talk.title) {
-            return state.room.begin_talk();
+        class.ballot.restore(ballot, &state.lab);
+        if talk.as_ref().map(|(title, _)| title) != class.talk().map(|talk| &talk.title) {
+            return class.roster.set_activity(Activity::default());
         }
-        let activity = state.room.activity().title;
+        let activity = class.roster.activity().title;
         let saved = SavedStop {
             number: talk.map_or(0, |it| it.1),
             title: stop_title.as_deref(),
             activity: &activity,
         };
-        if let Some(talk) = state.talk.as_deref() {
-            state.talk_stop.store(saved.number_in(talk), Ordering::Relaxed);
-            // The talk no longer has the stop, so the next one begins.
-            if let Some(stop) =
-                current_stop(state).filter(|stop| saved.title_in(talk).is_some_and(|it| it != stop.title))
-            {
-                state.room.begin_stop();
-                involve_guests(state, stop, false);
-                return;
-            }
+        let number = class.talk().map_or(0, |talk| saved.number_in(talk));
+        class.continue_at(Position { stop: number, timing, interruption: question });
+        // The talk no longer has the stop, so the next one begins.
+        if let Some(title) = class.talk().and_then(|talk| saved.title_in(talk))
+            && let Some(stop) = class.current_stop()
+            && stop.title != title
+        {
+            class.move_to(number, Arrival::Move);
+            involve_guests(state, stop, Arrival::Move);
+            return;
         }
-        state.room.remote.set_question(question);
         if !resume_activity(state, asked) {
-            state.room.remote.set_question(None);
-            return state.room.set_activity(Activity::default());
+            class.set_interruption(None);
+            return class.roster.set_activity(Activity::default());
         }
         if let Some(page) = projector_page {
-            state.room.set_projector_page(page);
+            class.roster.set_projector_page(page);
         }
         if let Some((page, look)) = followed {
-            state.lead.set(page, look);
+            class.lead.set(page, look);
         }
+    }
+}
+
+/// Brings back the class of the last start, if its file had one.
+pub(crate) fn continue_earlier_class(state: &AppState) {
+    if let Some(earlier) = state.class.take_earlier() {
+        earlier.restore(state);
     }
 }
 
 /// Returns whether the guests' activity is still possible. `asked` is the link of the current question.
 fn resume_activity(state: &AppState, asked: Option<String>) -> bool {
-    let (activity, stop) = (state.room.activity(), current_stop(state));
+    let (activity, stop) = (state.class.roster.activity(), state.class.current_stop());
     let of_stop = stop.map(|stop| Activity::of_stop(state, &stop.title, &stop.link));
     match activity.kind {
         Kind::Vote => {
@@ -117,7 +121,7 @@ fn resume_activity(state: &AppState, asked: Option<String>) -> bool {
         // A sale that had begun is gone with its shop, so its stop waits for the countdown again.
         Kind::Buy | Kind::Watch | Kind::Wait => {
             if let Some(of_stop) = of_stop.filter(|it| it.kind == activity.kind) {
-                state.room.set_activity(of_stop);
+                state.class.roster.set_activity(of_stop);
             }
             true
         }

@@ -2,9 +2,8 @@
 
 mod check;
 mod file;
+mod plan;
 mod saved;
-
-use std::sync::atomic::Ordering;
 
 use app::labs::state::draft::PRESENTED;
 use axum::Router;
@@ -20,10 +19,12 @@ use serde::Deserialize;
 pub(super) use self::saved::SavedStop;
 use super::activity::{Activity, Kind};
 use super::follow::leads;
-use super::links::{path_of, vote_at};
+use super::links::{DASHBOARD, path_of, vote_at};
+use super::owner::Arrival;
 use super::progress::{PROJECTOR, lead_to_projector};
 use super::room::{ROOM, require_teacher};
 use super::shop;
+use super::slides::Slide;
 use super::vote::{VOTE, lab_address, lead_to_vote, picture_of, put_to_the_room, take_new_result};
 use crate::class::plain::{Alert, Layout, LinkButton, with_code};
 use crate::http::cookies;
@@ -80,6 +81,13 @@ pub struct Talk {
     pub stops: Vec<Stop>,
 }
 
+impl Talk {
+    /// The stop with this number, which counts from 1.
+    pub(super) fn stop(&self, number: usize) -> Option<&Stop> {
+        self.stops.get(number.checked_sub(1)?)
+    }
+}
+
 /// One page of a talk.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -94,6 +102,9 @@ pub struct Stop {
     /// The speaker's notes.
     #[serde(default)]
     pub notes: String,
+    /// The minutes that its timer counts down. Without them, notes that begin like `Minutes 3 to 8` give the time.
+    #[serde(default, deserialize_with = "plan::read_minutes")]
+    pub minutes: Option<u16>,
     /// Whether the class votes on the outcome first. The link must then be a lab's, or a lesson's such as
     /// `/lessons/lost-update?part=1`.
     #[serde(default)]
@@ -110,7 +121,7 @@ async fn list(State(state): State<AppState>, layout: Layout, headers: HeaderMap)
     let Some(talk) = presenters_talk(&state, &headers) else {
         return no_talk(&state, &headers).into_response();
     };
-    let current = state.talk_stop.load(Ordering::Relaxed);
+    let current = state.class.stop_number();
     let items = talk.stops.iter().zip(1_usize..).map(|(stop, number)| {
         let mark = (number == current).then_some("step");
         view! {
@@ -154,11 +165,10 @@ async fn notes(State(state): State<AppState>, layout: Layout, headers: HeaderMap
 
 /// The notes of the current stop and of the next one, if there is a talk.
 fn current_notes(state: &AppState) -> Option<AnyView> {
-    let talk = state.talk.as_ref()?;
-    let current = state.talk_stop.load(Ordering::Relaxed);
+    let talk = state.class.talk()?;
+    let current = state.class.stop_number();
     let part = |number: usize, before: &str| {
-        let stop = number.checked_sub(1).and_then(|index| talk.stops.get(index));
-        stop.map(|stop| {
+        talk.stop(number).map(|stop| {
             view! { <h2>{format!("{before}{}", stop.title)}</h2> <Notes text=stop.notes.clone() /> }
                 .into_any()
         })
@@ -172,22 +182,21 @@ fn current_notes(state: &AppState) -> Option<AnyView> {
 pub(super) fn restart_button(state: &AppState) -> Option<AnyView> {
     let form = view! {
         <form method="post" action=RESTART>
-            <button class="button" data-testid="talk-restart" title="Resets the clock, and forgets the votes">"Start the talk again"</button>
+            <button class="button" data-testid="talk-restart" title="Resets the clock and the shop, and forgets the votes and the guests' scores">"Start the talk again"</button>
         </form>
     };
-    (state.talk_stop.load(Ordering::Relaxed) > 0).then(|| form.into_any())
+    (state.class.stop_number() > 0).then(|| form.into_any())
 }
 
-/// Forgets the clock and the votes, and opens the first stop. The guests keep their work.
+/// Forgets a rehearsal, and opens the first stop.
 async fn restart(State(state): State<AppState>, headers: HeaderMap) -> Result<Redirect, ApiError> {
     presenters_talk(&state, &headers).ok_or_else(|| no_talk(&state, &headers))?;
-    state.ballot.clear();
-    state.room.begin_talk();
+    state.class.restart_talk(&state.shops).await;
     let is_from_desk = headers.get(REFERER).is_some_and(|from| from.as_bytes().ends_with(ROOM.as_bytes()));
     Ok(Redirect::to(if is_from_desk { "/talk/1?desk" } else { "/talk/1" }))
 }
 
-/// Goes to the next stop, the previous one, the current one (`resume`, or `again` to repeat its vote) or one by its
+/// Goes to the next stop, the previous one, the current one (`resume`, or `again` to start it anew) or one by its
 /// number, and keeps presentation mode. A press on the teacher's desk moves the projector, and returns to the desk.
 async fn go(
     State(state): State<AppState>,
@@ -196,27 +205,28 @@ async fn go(
     RawQuery(query): RawQuery,
     headers: HeaderMap,
 ) -> Response {
-    let _move = state.room.remote.begin_move().await;
+    let _move = state.class.begin_move().await;
     let is_from_desk = query.as_deref() == Some(FROM_DESK);
     let is_presented = is_presented(query.as_deref(), &headers);
     let mut response_headers = HeaderMap::new();
     let open = |mut response_headers: HeaderMap, page: &str| {
         if is_from_desk {
-            state.room.move_projector(page.to_owned());
+            state.class.roster.move_projector(page.to_owned());
             return (response_headers, Redirect::to(ROOM)).into_response();
         }
-        state.room.set_projector_page(page.to_owned());
+        state.class.roster.set_projector_page(page.to_owned());
         keep_presenting(&mut response_headers, is_presented);
         (response_headers, Redirect::to(page)).into_response()
     };
     // After a vote, "next" shows its result first, unless the teacher has already moved to another stop.
-    let is_due = match state.talk {
+    let is_due = match state.class.talk() {
         Some(_) => {
-            let is_at_vote = state.room.activity().kind == Kind::Vote;
+            let is_at_vote = state.class.roster.activity().kind == Kind::Vote;
             leads(&state, &headers) && take_new_result(&state).await && is_at_vote
         }
         None => {
-            leads(&state, &headers) && state.ballot.question().is_some_and(|question| !question.is_open())
+            leads(&state, &headers)
+                && state.class.ballot.question().is_some_and(|question| !question.is_open())
         }
     };
     if is_due && matches!(to.as_str(), "next" | "resume") {
@@ -226,45 +236,51 @@ async fn go(
     // With an empty response, the browser stays on its page.
     let Some(talk) = presenters_talk(&state, &headers) else { return StatusCode::NO_CONTENT.into_response() };
     let last = talk.stops.len();
-    let current = state.talk_stop.load(Ordering::Relaxed);
+    let current = state.class.stop_number();
     let number = match to.as_str() {
         "next" => current + 1,
         "resume" | "again" => current,
         "back" => current.saturating_sub(1),
         number => number.parse().unwrap_or(current).clamp(1, last),
     };
-    let Some(stop) = number.checked_sub(1).and_then(|index| talk.stops.get(index)) else {
+    let arrival = match to.as_str() {
+        "resume" => Arrival::Resume,
+        "again" => Arrival::Again,
+        _ => Arrival::Move,
+    };
+    let Some(stop) = state.class.move_to(number, arrival) else {
         return StatusCode::NO_CONTENT.into_response();
     };
-    state.talk_stop.store(number, Ordering::Relaxed);
-    if to != "resume" {
-        state.room.begin_stop();
-    }
-    state.room.remote.set_question(None);
     let catalog = state.lab.catalog();
     if let Some(why) = stop.problem(&catalog, &state.lab.lessons()) {
-        state.room.set_activity(Activity::watch(&stop.title));
+        state.class.roster.set_activity(Activity::watch(&stop.title));
+        state.class.lead.clear();
+        let page = format!("{TALK}/{number}");
         if is_from_desk {
-            return open(response_headers, &format!("{TALK}/{number}"));
+            return open(response_headers, &page);
         }
+        state.class.roster.set_projector_page(page);
         keep_presenting(&mut response_headers, is_presented);
         return (response_headers, unavailable_page(&state, &layout, stop, &why)).into_response();
     }
-    if let Some(page) = state.share.as_ref().and_then(|_| involve_guests(&state, stop, to == "again")) {
+    if state.share.is_some()
+        && let Some(page) = involve_guests(&state, stop, arrival)
+    {
         return open(response_headers, page);
     }
-    shop::open_stop(&state, &stop.link);
+    lead_to_link(&state, &stop.link);
+    let address = shop::open_stop(&state, &stop.link);
     // Without a room to ask, a lesson's question opens its run.
     let link = match stop.ask.then(|| vote_at(&stop.link, &catalog, &state.lab.lessons())) {
         Some(Ok((spec, Some(_)))) => lab_address(&spec, picture_of(&stop.link), &catalog),
-        _ => stop.link.clone(),
+        _ => address,
     };
     open(response_headers, &if is_presented && !is_from_desk { as_presentation(&link) } else { link })
 }
 
 /// Takes the projector's window to the page that the desk has chosen.
 async fn follow_desk(State(state): State<AppState>, headers: HeaderMap) -> Response {
-    let Some(page) = state.room.projector_page().filter(|_| leads(&state, &headers)) else {
+    let Some(page) = state.class.roster.projector_page().filter(|_| leads(&state, &headers)) else {
         return StatusCode::NO_CONTENT.into_response();
     };
     let (is_presented, mut response_headers) = (is_presented(None, &headers), HeaderMap::new());
@@ -279,22 +295,33 @@ fn keep_presenting(response: &mut HeaderMap, is_presented: bool) {
 }
 
 /// Sets the guests' activity for a stop. Returns the page that the teacher shows meanwhile, unless that is the stop's link.
-pub(super) fn involve_guests(state: &AppState, stop: &Stop, votes_anew: bool) -> Option<&'static str> {
-    if stop.ask && put_to_the_room(state, &stop.link, votes_anew).is_ok() {
+pub(super) fn involve_guests(state: &AppState, stop: &Stop, arrival: Arrival) -> Option<&'static str> {
+    if stop.ask && put_to_the_room(state, &stop.link, arrival == Arrival::Again).is_ok() {
         return Some(VOTE);
     }
     let activity = Activity::of_stop(state, &stop.title, &stop.link);
     let shows_counts = activity.is_task() || path_of(&stop.link) == PROJECTOR;
     let slide = activity.slide;
-    state.room.set_activity(activity);
+    state.class.roster.set_activity(activity);
     if let Some(slide) = slide {
-        state.lead.set(slide.path().to_owned(), ViewState::default());
+        state.class.lead.set(slide.path().to_owned(), ViewState::default());
         return Some(slide.path());
     }
     shows_counts.then(|| {
         lead_to_projector(state);
         PROJECTOR
     })
+}
+
+/// Takes following screens away from the last stop. They wait at `/follow` until the new page starts a run or a shop.
+fn lead_to_link(state: &AppState, link: &str) {
+    let path = path_of(link);
+    if Slide::at(path).is_some() {
+        state.class.lead.set(path.to_owned(), ViewState::default());
+    } else if path != DASHBOARD {
+        // A dashboard names its shop as soon as it has loaded, and that is often the one on the screens.
+        state.class.lead.clear();
+    }
 }
 
 /// The page shown in place of a stop that is not available.
@@ -319,7 +346,7 @@ fn is_presented(query: Option<&str>, headers: &HeaderMap) -> bool {
 
 /// The buttons and keys that continue the talk from a plain page. Without a talk, only the keys.
 pub(super) fn navigation(state: &AppState, layout: &Layout) -> AnyView {
-    let buttons = state.talk.is_some().then(|| {
+    let buttons = state.class.talk().is_some().then(|| {
         view! {
             <div class="actions talk-navigation">
                 <LinkButton href="/talk/back" label="Back" />
@@ -348,13 +375,13 @@ fn as_presentation(link: &str) -> String {
 /// The error for a server without a talk, or for a guest who may not see it.
 fn no_talk(state: &AppState, headers: &HeaderMap) -> ApiError {
     let none = "/talk, because this server has no talk; start it with --playlist FILE";
-    let refusal = state.talk.as_ref().and_then(|_| require_teacher(state, headers).err());
+    let refusal = state.class.talk().and_then(|_| require_teacher(state, headers).err());
     refusal.unwrap_or_else(|| ApiError::NoSuchPath(none.to_owned()))
 }
 
 /// The talk, if the request comes from the presenter.
 fn presenters_talk<'a>(state: &'a AppState, headers: &HeaderMap) -> Option<&'a Talk> {
-    state.talk.as_deref().filter(|_| leads(state, headers))
+    state.class.talk().filter(|_| leads(state, headers))
 }
 
 #[cfg(test)]

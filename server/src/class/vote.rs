@@ -30,7 +30,7 @@ use super::links::query_value;
 use super::room::{ROOM, join_instructions, not_shared, require_teacher};
 use super::roster::guest_id;
 use super::welcome::WELCOME;
-use super::{clock, progress, talk};
+use super::{progress, talk};
 use crate::class::plain::{Alert, Layout, LinkButton};
 use crate::http::cookies;
 use crate::http::problem::ApiError;
@@ -93,7 +93,7 @@ async fn show(
     RawQuery(query): RawQuery,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
-    if follows(query.as_deref()) && !state.lead.is_at(VOTE) {
+    if follows(query.as_deref()) && !state.class.lead.is_at(VOTE) {
         return Ok(Redirect::to("/follow").into_response());
     }
     let (title, body) = render(&state, &layout, query.as_deref(), &headers).await?;
@@ -130,7 +130,7 @@ pub(super) async fn render(
     let share = state.share.as_ref().ok_or_else(|| not_shared(VOTE))?;
     let is_teacher = share.guest(headers) == Role::Teacher;
     let navigation = is_teacher.then(|| talk::navigation(state, layout));
-    let Some(question) = state.ballot.question() else {
+    let Some(question) = state.class.ballot.question() else {
         let ask = is_teacher
             .then(|| view! { <div class="actions"><LinkButton href=ASK label="Ask a question" /></div> });
         let body = view! { <div><p>"No question yet. It will appear here automatically."</p>{ask}</div>{navigation} };
@@ -167,7 +167,7 @@ pub(super) async fn render(
     let (setup, about) = if question.is_open() { (Some(about), None) } else { (None, Some(about)) };
     let body = if is_teacher {
         let instructions = join_instructions(state, share, headers, "/");
-        let attendance = progress::attendance(&state.room.guests());
+        let attendance = progress::attendance(&state.class.roster.guests());
         let vote = views::teachers_part(&question, run.as_ref(), &catalog, attendance, instructions);
         view! { <div class="wall" data-open=question.is_open()>{setup}{vote}{about}</div>{navigation} }
             .into_any()
@@ -183,7 +183,7 @@ pub(super) async fn render(
                 .into_any()
         } else {
             // Under an open vote, an earlier answer would read as this one's. A talk shows each result in its turn.
-            let shows_previous = is_answered && state.talk.is_none();
+            let shows_previous = is_answered && state.class.talk().is_none();
             let previous = if shows_previous { previous_result(state, &voter).await? } else { None };
             view! { <div class="voting">{setup}{vote}{about}{previous}</div> }.into_any()
         }
@@ -194,8 +194,9 @@ pub(super) async fn render(
 /// Whether the projector still shows a talk's run. The phones get the answer when the teacher presses Next.
 fn is_withheld(state: &AppState, question: &Question) -> bool {
     let plays_here = question.plays_in_place() && question.votes() > 0;
-    let is_at_run = state.room.activity().kind == Kind::Vote && (plays_here || !state.lead.is_at(VOTE));
-    state.talk.is_some() && is_at_run && !question.is_open() && !question.is_revealed()
+    let is_at_run =
+        state.class.roster.activity().kind == Kind::Vote && (plays_here || !state.class.lead.is_at(VOTE));
+    state.class.talk().is_some() && is_at_run && !question.is_open() && !question.is_revealed()
 }
 
 /// Asks the question at a lab's or a lesson's address. An answered question starts again only if `anew` is set.
@@ -203,22 +204,23 @@ fn is_withheld(state: &AppState, question: &Question) -> bool {
 /// # Errors
 /// A message, if this server cannot play its run.
 pub(super) fn put_to_the_room(state: &AppState, link: &str, anew: bool) -> Result<(), String> {
-    state.ballot.ask(Question::at(link, &state.lab)?, anew);
+    state.class.ballot.ask(Question::at(link, &state.lab)?, anew);
     lead_to_vote(state);
     Ok(())
 }
 
 /// Takes the guests, and every screen that follows, to the current question.
 pub(super) fn lead_to_vote(state: &AppState) {
-    state.lead.to_vote();
-    state.room.set_activity(Activity::vote());
+    state.class.lead.to_vote();
+    state.class.roster.set_activity(Activity::vote());
 }
 
 /// Marks the result as shown. Returns true if there are votes and the result is new.
 pub(super) async fn take_new_result(state: &AppState) -> bool {
-    let Some(question) = state.ballot.question() else { return false };
+    let Some(question) = state.class.ballot.question() else { return false };
     // A run that was shown while in progress is new again once it has a verdict.
-    let is_news = |Answering { run, .. }| state.ballot.tell(&format!("{} {}", run.id, run.verdict.is_some()));
+    let is_news =
+        |Answering { run, .. }| state.class.ballot.tell(&format!("{} {}", run.id, run.verdict.is_some()));
     answer(state, &question).await.is_ok_and(|run| run.is_some_and(is_news))
 }
 
@@ -229,10 +231,10 @@ async fn see_question(
     headers: HeaderMap,
 ) -> Result<Redirect, ApiError> {
     require_teacher(&state, &headers)?;
-    if state.ballot.question().is_some() {
+    if state.class.ballot.question().is_some() {
         lead_to_vote(&state);
         if query.as_deref() == Some(talk::FROM_DESK) {
-            state.room.move_projector(VOTE.to_owned());
+            state.class.roster.move_projector(VOTE.to_owned());
         }
     }
     Ok(Redirect::to(VOTE))
@@ -241,7 +243,7 @@ async fn see_question(
 /// Takes the teacher, and every screen that follows, to the run that answers the question.
 async fn see_run(State(state): State<AppState>, headers: HeaderMap) -> Result<Redirect, ApiError> {
     require_teacher(&state, &headers)?;
-    let Some(question) = state.ballot.question() else { return Ok(Redirect::to(VOTE)) };
+    let Some(question) = state.class.ballot.question() else { return Ok(Redirect::to(VOTE)) };
     let Some(Answering { run, .. }) = answer(&state, &question).await? else { return Ok(Redirect::to(VOTE)) };
     Ok(Redirect::to(&lead_to_run(&state, &run.id, question.picture)))
 }
@@ -250,15 +252,15 @@ async fn see_run(State(state): State<AppState>, headers: HeaderMap) -> Result<Re
 fn lead_to_run(state: &AppState, id: &str, picture: View) -> String {
     let page = format!("/runs/{id}");
     let shown = format!("{page}{PRESENTED}&{PICTURE_KEY}={}", picture.name());
-    state.lead.set(page, ViewState { picture, ..ViewState::default() });
+    state.class.lead.set(page, ViewState { picture, ..ViewState::default() });
     shown
 }
 
 /// The question on which the room votes now.
 fn open_question(state: &AppState) -> Option<Question> {
     // A late request of the projector's last page can move the following screens while the guests still vote.
-    let is_voting = state.lead.is_at(VOTE) || state.room.activity().kind == Kind::Vote;
-    state.ballot.question().filter(|question| question.is_open() && is_voting)
+    let is_voting = state.class.lead.is_at(VOTE) || state.class.roster.activity().kind == Kind::Vote;
+    state.class.ballot.question().filter(|question| question.is_open() && is_voting)
 }
 
 /// The desk's Run button, while the room votes.
@@ -283,7 +285,7 @@ async fn start_run(
     let is_from_wall = query.as_deref() == Some(FROM_WALL);
     // The voting page also offers to repeat a run that gave no result.
     let question = if is_from_wall {
-        state.ballot.question().filter(Question::takes_runs)
+        state.class.ballot.question().filter(Question::takes_runs)
     } else {
         open_question(&state)
     };
@@ -292,7 +294,7 @@ async fn start_run(
         Some(question) => {
             let run = state.lab.start_as(Priority::First, question.spec).await?;
             lead(&state, &headers, &run);
-            state.room.move_projector(lead_to_run(&state, &run.id, question.picture));
+            state.class.roster.move_projector(lead_to_run(&state, &run.id, question.picture));
         }
         None => {}
     }
@@ -302,15 +304,15 @@ async fn start_run(
 /// Makes the run at full speed, because the voting page plays it at its own.
 async fn play_in_place(state: &AppState, spec: Spec) -> Result<(), ApiError> {
     let run = state.lab.start_as(Priority::First, Spec { pace: Pace::Instant, ..spec }).await?;
-    state.ballot.started(&run.spec, &run.id);
+    state.class.ballot.started(&run.spec, &run.id);
     for _ in 0..VERDICT_POLLS_MAX {
         if state.lab.run(&run.id).await?.is_none_or(|run| run.state.is_over()) {
             break;
         }
         tokio::time::sleep(VERDICT_INTERVAL).await;
     }
-    state.lead.to_vote();
-    state.room.announce();
+    state.class.lead.to_vote();
+    state.class.roster.announce();
     Ok(())
 }
 
@@ -347,12 +349,12 @@ fn record_votes(state: &AppState, question: &Question, right: usize) {
         None => lab_address(&question.spec, View::Lanes, &state.lab.catalog()),
     };
     let was_right = |guest: Uuid| Some(question.choice(&guest.simple().to_string())? == right);
-    state.room.record_votes(&address, was_right);
+    state.class.roster.record_votes(&address, was_right);
 }
 
 /// Renders the previous question's result.
 async fn previous_result(state: &AppState, voter: &str) -> Result<Option<AnyView>, ApiError> {
-    let Some(question) = state.ballot.before() else { return Ok(None) };
+    let Some(question) = state.class.ballot.before() else { return Ok(None) };
     let run = answer(state, &question).await?;
     Ok(run.map(|run| views::before(&question, question.choice(voter), &run, &state.lab.catalog())))
 }
@@ -368,15 +370,15 @@ async fn vote(
         return Err(not_shared(VOTE));
     }
     let voter = voter_id(&headers).unwrap_or_else(|| Uuid::new_v4().simple().to_string());
-    let current = state.ballot.question().filter(|current| current.number == question);
+    let current = state.class.ballot.question().filter(|current| current.number == question);
     let choice =
         current.map(|current| wording::answers(&current).iter().position(|(name, _)| *name == guess));
     let problem = match choice {
         None => CLOSED,
         Some(None) => "That is not one of the answers.",
-        Some(Some(choice)) => match state.ballot.choose(question, &voter, choice) {
+        Some(Some(choice)) => match state.class.ballot.choose(question, &voter, choice) {
             Ok(()) => {
-                state.room.touch();
+                state.class.roster.touch();
                 let mut response_headers = HeaderMap::new();
                 cookies::set(&mut response_headers, VOTER_COOKIE, &voter, VOTE);
                 return Ok((response_headers, Redirect::to(&address(query.as_deref()))).into_response());
@@ -414,12 +416,12 @@ async fn ask(
     match put_to_the_room(&state, &link, true) {
         Ok(()) => {
             // A stop's own question, asked again, does not interrupt the talk.
-            let of_stop = clock::current_stop(&state).filter(|stop| stop.ask);
+            let of_stop = state.class.current_stop().filter(|stop| stop.ask);
             let of_stop = of_stop.and_then(|stop| Question::at(&stop.link, &state.lab).ok());
             let is_of_stop =
-                of_stop.zip(state.ballot.question()).is_some_and(|(own, asked)| own.is_same_as(&asked));
-            state.room.remote.set_question((!is_of_stop).then_some(link));
-            state.room.move_projector(VOTE.to_owned());
+                of_stop.zip(state.class.ballot.question()).is_some_and(|(own, asked)| own.is_same_as(&asked));
+            state.class.set_interruption((!is_of_stop).then_some(link));
+            state.class.roster.move_projector(VOTE.to_owned());
             Ok(Redirect::to(VOTE).into_response())
         }
         Err(sentence) => {

@@ -54,8 +54,8 @@ async fn show(
     let mut cookie = HeaderMap::new();
     let is_new = roster::guest_id(&headers).is_none();
     let guest = roster::identify(&headers, &mut cookie);
-    let nickname = state.room.nickname(guest);
-    let activity = state.room.activity();
+    let nickname = state.class.roster.nickname(guest);
+    let activity = state.class.roster.activity();
     let status = |text: &'static str| view! { <p role="status">{text}</p> }.into_any();
     let (title, content) = match activity.kind {
         Kind::Buy | Kind::Challenge | Kind::Exercise | Kind::Incident => {
@@ -69,11 +69,11 @@ async fn show(
         }
         Kind::Wait => ("You have joined", status("Keep this page open. It changes when the teacher begins.")),
     };
-    let is_asked = state.ballot.question().as_ref().is_some_and(Question::is_open);
+    let is_asked = state.class.ballot.question().as_ref().is_some_and(Question::is_open);
     // A guest's order would interrupt a scene on the projector.
     let has_shop =
         !activity.is_scene && state.owners.teachers(&state.shops).is_some_and(|shop| shop.scene().is_none());
-    let is_unlisted = nickname.is_none() && !is_new && state.room.guests().len() >= GUESTS_MAX;
+    let is_unlisted = nickname.is_none() && !is_new && state.class.roster.guests().len() >= GUESTS_MAX;
     let body = view! {
         <div class="voting">{content}</div>
         <div class="actions">
@@ -115,7 +115,7 @@ async fn rename(
         return Err(not_shared(WELCOME));
     }
     match (roster::nickname(&nickname), roster::guest_id(&headers)) {
-        (Ok(nickname), Some(guest)) => state.room.join(guest, nickname),
+        (Ok(nickname), Some(guest)) => state.class.roster.join(guest, nickname),
         (Ok(_), None) => {}
         (Err(text), _) => {
             let body =

@@ -91,8 +91,8 @@ async fn build(arguments: &ExportArguments, assets: Site) -> Result<(StaticSite,
     let catalog = headless.lab.catalog();
     warn_about_engines(&catalog, &arguments.engines);
     let site = export::describe(&catalog, arguments.base_path.clone(), arguments.repository.clone());
-    let (unbound, class) = (SocketAddr::from((Ipv4Addr::LOCALHOST, 0)), Class { share: None, talk: None });
-    let state = AppState::new(headless.lab.clone(), unbound, assets, class, headless.stop.clone());
+    let unbound = SocketAddr::from((Ipv4Addr::LOCALHOST, 0));
+    let state = AppState::new(headless.lab.clone(), unbound, assets, Class::default(), headless.stop.clone());
     let bar = progress::of_steps();
     let built =
         state.stop.run_until_cancelled(export::build(&state, &site, arguments.origin.as_deref(), &bar)).await;

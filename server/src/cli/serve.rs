@@ -14,7 +14,7 @@ use super::exit::{Exit, Failure};
 use super::headless::mask_passwords;
 use super::shop_brokers::Brokers;
 use super::{cargo_run, folders, lessons, listen, say, signals, temporary, warn};
-use crate::class::Class;
+use crate::class::ClassOptions;
 use crate::class::file::ClassFile;
 use crate::class::login::HOME_QUERY;
 use crate::class::talk::Talk;
@@ -101,7 +101,7 @@ pub(super) async fn serve(arguments: ServeArguments) -> Result<Exit, Failure> {
     if arguments.open {
         open_browser(bound, share.as_ref());
     }
-    let class = Class { share, talk };
+    let class = ClassOptions { share, talk };
     let config = ServerConfig { site, class, class_file, engines, exercises };
     let served = crate::serve::serve(listener, lab, config, stop).await;
     brokers.remove().await;

@@ -169,7 +169,7 @@ async fn deploy(
 ) -> Result<Json<Attempt>, ApiError> {
     let page = format!("{PAGE}/{}", path.0);
     let graded = attempt(State(state.clone()), Path(path), query).await?;
-    state.room.record_fix(&headers, &page, graded.solution.is_some());
+    state.class.roster.record_fix(&headers, &page, graded.solution.is_some());
     Ok(graded)
 }
 

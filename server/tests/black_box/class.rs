@@ -1,7 +1,7 @@
 //! Tests a class: the teacher's page, talks, and screens that follow the teacher.
 
 use model::journal::wire::{Followed, View, ViewState};
-use server::class::Class;
+use server::class::ClassOptions;
 use server::class::talk::{Stop, Talk};
 use server::http::share::{JOIN, Share, TEACHER};
 
@@ -19,11 +19,11 @@ async fn class() -> (Server, String, String) {
         link: link.into(),
         notes: "<b>Say</b>".into(),
         ask: false,
-        caption: String::new(),
+        ..Stop::default()
     };
     let stops = vec![stop("One", "/labs/concurrency"), stop("Two", "/labs/outbox")];
     let talk = Talk { title: "Lost & found".into(), stops };
-    (Server::of_class(Class { share: Some(share), talk: Some(talk) }).await, code, teacher)
+    (Server::of_class(ClassOptions { share: Some(share), talk: Some(talk) }).await, code, teacher)
 }
 
 async fn start(server: &Server, spec: &str, key: (&str, &str)) -> String {

@@ -9,7 +9,7 @@ use lab_runner::{Config, LabRunner};
 use model::journal::event::Entry;
 use model::journal::wire::{CloseReason, Frame, Problem, RunSummary};
 use server::ServerConfig;
-use server::class::Class;
+use server::class::ClassOptions;
 use server::http::share::Share;
 use server::pages::site::Site;
 use tempfile::TempDir;
@@ -69,25 +69,25 @@ impl Server {
     }
 
     pub(crate) async fn with(site: Site) -> Self {
-        Self::open(site, Class::default(), None).await
+        Self::open(site, ClassOptions::default(), None).await
     }
 
     /// Starts a server that can use the PostgreSQL database at `url`.
     pub(crate) async fn on_postgres(url: String) -> Self {
-        Self::open(Site::none(), Class::default(), Some(url)).await
+        Self::open(Site::none(), ClassOptions::default(), Some(url)).await
     }
 
     /// Starts a shared server with these credentials.
     pub(crate) async fn shared(share: Share) -> Self {
-        Self::of_class(Class { share: Some(share), talk: None }).await
+        Self::of_class(ClassOptions { share: Some(share), talk: None }).await
     }
 
     /// Starts a server with these classroom options.
-    pub(crate) async fn of_class(class: Class) -> Self {
+    pub(crate) async fn of_class(class: ClassOptions) -> Self {
         Self::open(Site::none(), class, None).await
     }
 
-    async fn open(site: Site, class: Class, postgres: Option<String>) -> Self {
+    async fn open(site: Site, class: ClassOptions, postgres: Option<String>) -> Self {
         let data = Folder::new();
         let lab =
             LabRunner::open(Config { data: data.0.clone(), postgres, ..Config::default() }).await.unwrap();

@@ -2,7 +2,7 @@
 
 use model::journal::wire::Followed;
 use model::spec::catalog::Catalog;
-use server::class::Class;
+use server::class::ClassOptions;
 use server::class::talk::{Stop, Talk};
 use server::http::share::{JOIN, Share, TEACHER};
 
@@ -41,7 +41,7 @@ impl Room {
         let share = Share::new(Vec::new());
         let code = share.code().to_owned();
         let teacher = share.teacher_path().rsplit('/').next().unwrap().to_owned();
-        Self { server: Server::of_class(Class { share: Some(share), talk }).await, code, teacher }
+        Self { server: Server::of_class(ClassOptions { share: Some(share), talk }).await, code, teacher }
     }
 
     async fn ask(&self, link: &str) -> TestResponse {
@@ -204,7 +204,7 @@ async fn talk_shows_the_result_before_moving_on() {
         link: link.into(),
         notes: String::new(),
         ask,
-        caption: String::new(),
+        ..Stop::default()
     };
     let link = LINK.replace("%26", "&").replace("%25", "%");
     let stops = vec![stop("One", &link, true), stop("Two", "/lessons", false)];

@@ -79,7 +79,10 @@ addEventListener("DOMContentLoaded", () => {
     const hasMoved = moves > 0 && moves !== known && known !== Infinity;
     stored(MOVES_KEY, String(moves));
     const isShown = window.name === "projector" || (!document.hidden && !isTyping());
-    if (hasMoved && !DESK.test(path) && !isMirror && isShown) location.assign("/talk/shown");
+    if (!hasMoved || DESK.test(path) || isMirror || !isShown) return;
+    // The projector's own window keeps no history, so a stray Back leaves its slide alone.
+    if (window.name === "projector") location.replace("/talk/shown");
+    else location.assign("/talk/shown");
   };
 
   // The tab that asks a question goes to the vote itself, and must not follow the projector there a second time.

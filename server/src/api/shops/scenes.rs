@@ -9,6 +9,7 @@ use model::shop::{ScenePlay, SceneRequest};
 use super::calls::{json, ok};
 use super::{Found, Owned, body, take_over};
 use crate::api::calls::{Call, SuccessResponse};
+use crate::class::shop::scene_opened;
 use crate::http::problem::ApiError;
 use crate::state::AppState;
 
@@ -74,6 +75,8 @@ async fn open(
     let play = shop.open_scene(&request)?;
     if request.play {
         take_over(&state, &shown, shop.id());
+    } else {
+        scene_opened(&state, &shown, &shop, &play.scene);
     }
     Ok((StatusCode::ACCEPTED, Json(play)))
 }

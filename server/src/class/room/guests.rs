@@ -10,9 +10,9 @@ use crate::state::AppState;
 
 /// The current activity with its count, and a row for each guest. Those who are stuck come first.
 pub(super) fn overview(state: &AppState) -> AnyView {
-    let (activity, mut guests) = (state.room.activity(), state.room.guests());
+    let (activity, mut guests) = (state.class.roster.activity(), state.class.roster.guests());
     guests.sort_by_key(|guest| guest.progress != Some(Progress::Stuck));
-    let question = state.ballot.question().filter(|_| activity.kind == Kind::Vote);
+    let question = state.class.ballot.question().filter(|_| activity.kind == Kind::Vote);
     let count = match &question {
         Some(question) => Some(turnout(question, &guests)),
         None => activity
@@ -36,7 +36,7 @@ pub(super) fn overview(state: &AppState) -> AnyView {
         <section class="overview" aria-labelledby="attendance">
             <h2 id="attendance" data-testid="room-attendance">{progress::attendance(&guests)}</h2>
             <p role="status" class="question" data-testid="room-count">{count}</p>
-            <div>{state.room.shown().map(|_| progress::hide_button())}</div>
+            <div>{state.class.roster.shown().map(|_| progress::hide_button())}</div>
             <div>{table}{full}</div>
         </section>
     }

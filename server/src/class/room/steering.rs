@@ -2,8 +2,6 @@
 //!
 //! `desk.js` fills the elements that have `data-scripted` from the projector's reports.
 
-use std::sync::atomic::Ordering;
-
 use leptos::prelude::*;
 
 use crate::class::buy::countdown_button;
@@ -16,14 +14,14 @@ use crate::state::AppState;
 
 /// The buttons that move the talk, the projector's status and the clock.
 pub(super) fn bar(state: &AppState) -> AnyView {
-    let stops = state.talk.as_ref().map(|_| {
+    let stops = state.class.talk().map(|_| {
         view! {
             <a id="back" class="button" href="/talk/back?desk" data-testid="room-back">"Back"</a>
             <a id="next" class="button" href="/talk/next?desk" data-testid="room-next">"Next stop"</a>
         }
         .into_any()
     });
-    let projector = match (state.room.projector_page(), state.talk_stop.load(Ordering::Relaxed)) {
+    let projector = match (state.class.roster.projector_page(), state.class.stop_number()) {
         (Some(_), _) => "/talk/shown".to_owned(),
         (None, 0) => PROJECTOR.to_owned(),
         (None, _) => "/talk/resume".to_owned(),
@@ -36,7 +34,7 @@ pub(super) fn bar(state: &AppState) -> AnyView {
             <span role="status" data-scripted data-testid="room-projector-status"></span>
             <a id="projector" class="button" href=projector target="projector" data-testid="room-projector">"Projector"</a>
             {clock::clock(state)}
-            <p role="status" class="unsaved" data-testid="room-unsaved">{state.class_file.as_ref().and_then(|file| file.problem())}</p>
+            <p role="status" class="unsaved" data-testid="room-unsaved">{state.class.storage_problem()}</p>
         </div>
     }
     .into_any()
@@ -44,13 +42,13 @@ pub(super) fn bar(state: &AppState) -> AnyView {
 
 /// The list of stops, if there is a talk.
 pub(super) fn stops(state: &AppState) -> Option<AnyView> {
-    let current = state.talk_stop.load(Ordering::Relaxed);
+    let current = state.class.stop_number();
     let item = |(stop, number): (&Stop, usize)| {
         let (href, mark) = (format!("/talk/{number}?desk"), (number == current).then_some("step"));
         view! { <li><a href=href aria-current=mark data-testid="room-stop"><span>{number}</span>" "{stop.title.clone()}</a></li> }
             .into_any()
     };
-    let items: Vec<AnyView> = state.talk.as_ref()?.stops.iter().zip(1..).map(item).collect();
+    let items: Vec<AnyView> = state.class.talk()?.stops.iter().zip(1..).map(item).collect();
     Some(view! { <ol class="stops panel" aria-label="Stops">{items}</ol> }.into_any())
 }
 
@@ -58,8 +56,8 @@ pub(super) fn stops(state: &AppState) -> Option<AnyView> {
 pub(super) fn current(state: &AppState) -> AnyView {
     const BEGIN: &str = "Press Projector, and move the window that opens to the projector. Keep this desk on a \
                          screen that only you see.";
-    let (number, talk) = (state.talk_stop.load(Ordering::Relaxed), state.talk.as_deref());
-    let (title, notes) = match (talk, clock::current_stop(state)) {
+    let (number, talk) = (state.class.stop_number(), state.class.talk());
+    let (title, notes) = match (talk, state.class.current_stop()) {
         (Some(talk), Some(stop)) => {
             (format!("{number} of {}: {}", talk.stops.len(), stop.title), stop.notes.as_str())
         }

@@ -6,7 +6,8 @@ use std::time::Instant;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Activity, Attempt, GRACE, GUESTS_MAX, Guest, Room, Roster, Timing, Work};
+use super::{Activity, Attempt, GRACE, GUESTS_MAX, Guest, Room, Roster, Work};
+use crate::class::clock::Timing;
 
 /// The room without its connections.
 #[derive(Serialize, Deserialize)]
@@ -15,7 +16,8 @@ pub(crate) struct SavedRoom {
     joined: u64,
     attempts_made: u64,
     activity: Activity,
-    timing: Option<Timing>,
+    /// The talk's clock, which the file has always had here.
+    pub timing: Option<Timing>,
     /// The attempt on the projector.
     shown: Option<Attempt>,
 }
@@ -75,25 +77,25 @@ impl SavedGuest {
 }
 
 impl Roster {
-    pub(crate) fn saved(&self) -> SavedRoom {
+    pub(crate) fn saved(&self, timing: Option<Timing>) -> SavedRoom {
         let room = self.lock();
         SavedRoom {
             guests: room.guests.iter().map(SavedGuest::of).collect(),
             joined: room.joined,
             attempts_made: room.attempts_made,
             activity: room.activity.clone(),
-            timing: room.timing,
+            timing,
             shown: room.shown.as_deref().cloned(),
         }
     }
 
     pub(crate) fn restore(&self, saved: SavedRoom) {
-        let SavedRoom { guests, joined, attempts_made, activity, timing, shown } = saved;
+        let SavedRoom { guests, joined, attempts_made, activity, shown, .. } = saved;
         let shown = shown.map(Arc::new);
         let guests = guests.into_iter().filter_map(|guest| guest.restored(Instant::now()));
         let guests = guests.take(GUESTS_MAX).collect();
         self.change(|room| {
-            *room = Room { guests, joined, attempts_made, activity, timing, shown, ..Room::default() }
+            *room = Room { guests, joined, attempts_made, activity, shown, ..Room::default() }
         });
     }
 }
