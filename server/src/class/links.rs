@@ -3,7 +3,6 @@
 use app::labs::recording::question_key;
 use app::labs::state::draft::Draft;
 use app::routes::address::{Pairs, value};
-use axum::extract::Query;
 use axum::http::Uri;
 use model::shop::SHOP_BROKER_PORT;
 use model::shop::incidents::{self, CASE_KEY, Incident, SEED_KEY, Seed};
@@ -35,8 +34,9 @@ pub(super) fn path_of(link: &str) -> &str {
 
 /// The decoded pairs of a link's query.
 pub(super) fn query_of(link: &str) -> Pairs {
-    let uri = link.trim().parse::<Uri>().ok();
-    uri.and_then(|uri| Query::try_from_uri(&uri).ok()).map(|Query(pairs)| pairs).unwrap_or_default()
+    let page = link.trim().split('#').next().unwrap_or_default();
+    let query = page.split_once('?').map_or("", |(_, query)| query);
+    url::form_urlencoded::parse(query.as_bytes()).into_owned().collect()
 }
 
 /// The first value of a key in a link's query.

@@ -56,6 +56,10 @@ fn doctor_names_each_stop_that_leads_nowhere() {
         ("/lessons/lost-update?part=99", "part"),
         ("/recipes/outbox/sql", "no page"),
         ("/sql?example=none", "no example"),
+        ("/lessons/lost-update?prt=2", "no key \"prt\""),
+        ("/incidents/two-parcels?cas=2", "no key \"cas\""),
+        ("/room", "no page for the projector"),
+        ("/class", "no page for the projector"),
     ];
     let folder = Folder::new();
     let stops = dead.map(|(link, _)| serde_json::json!({ "title": "A stop", "link": link }));

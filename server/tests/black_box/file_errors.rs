@@ -59,7 +59,7 @@ fn doctor_finds_broken_talk_links() {
             "/compare?strategies=prayer",
         ]),
     );
-    let found = ["/", "/lessons/two-rows", "/compare?lab=outbox", "/runs/some-run", "/class#top"];
+    let found = ["/", "/lessons/two-rows", "/compare?lab=outbox", "/runs/some-run", "/room/syntax#top"];
     let found = folder.file("found.json", &talk(&found));
     let doctor = |talk| ["doctor", "--listen", "127.0.0.1:0", "--playlist", talk];
     let facts = ["there is no lesson \"nothing\"", "/nowhere?present=1", "workload.buyers is 900", "prayer"];
