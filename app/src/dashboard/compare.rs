@@ -3,6 +3,7 @@
 //! The style is `style/pages/dashboard-compare.css`.
 
 mod draft;
+mod following;
 mod form;
 mod report;
 mod rows;

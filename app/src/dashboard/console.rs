@@ -43,7 +43,7 @@ use crate::routes::{address, following};
 pub fn page(shop: Shop, engines: Vec<EngineCard>, has_settings: bool) -> AnyView {
     let compare = Compare::new(shop, &engines);
     keep_address(shop, compare);
-    sync_followers(shop);
+    sync_followers(shop, compare);
     interrupted::resume_and_remember(shop.connection, shop.results, shop.playlist);
     tour::prepare(shop, has_settings);
     triggers::press_named_trigger(shop.connection, shop.measurements, shop.commands);
@@ -105,8 +105,8 @@ fn keep_address(shop: Shop, compare: Compare) {
 }
 
 /// Followers get the shop, and `shown`: 0 while the page is frozen, or else the
-/// sentence at which the scene is paused, from 1.
-fn sync_followers(shop: Shop) {
+/// sentence at which the scene is paused, from 1. `picked` is the open comparison.
+fn sync_followers(shop: Shop, compare: Compare) {
     let player = shop.playlist.player;
     following::publish_changes(move || {
         let mut pairs =
@@ -114,13 +114,18 @@ fn sync_followers(shop: Shop) {
         if shop.layout.wants_sale.get() {
             pairs.push((SALE_KEY.to_owned(), "1".to_owned()));
         }
+        pairs.extend(compare.pairs());
         // The end of a scene comes after its last sentence.
         let sentence = || player.sentence() as u64 + 1 + u64::from(player.has_ended());
         let shown =
             if shop.measurements.is_frozen.get() { Some(0) } else { player.is_paused().then(sentence) };
-        Some(([PAGE, &encode(&pairs)].concat(), ViewState { shown, ..ViewState::default() }))
+        Some((
+            [PAGE, &encode(&pairs)].concat(),
+            ViewState { shown, picked: compare.number(), ..ViewState::default() },
+        ))
     });
     following::follow_presenter(move |look| {
+        compare.watch(look.picked);
         shop.measurements.freeze(look.shown == Some(0));
         match look.shown {
             None => player.pause(false),
