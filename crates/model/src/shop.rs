@@ -34,9 +34,9 @@ pub use manual::{HELD_ORDERS_MAX, Held, HeldEvent};
 pub use play::{CodeLine, Listing, PlayState, ScenePlay, SceneRequest};
 pub use race::{Buyer, BuyerState, BuyerStep, Race, RaceEvent};
 pub use report::{
-    Anomalies, AnomalyKind, BUFFER, CARRIER, COMPENSATIONS, Counters, Down, EngineNames, Evidence, Excerpt,
-    Frame, Gauges, LEASES, Latency, Notice, NoticeKind, RANDOM_CUT, RANDOM_FAULTS, RANDOM_RESTORE, Rows,
-    Sale, Sample, State, Status, TABLE_ROWS_MAX, TABLES,
+    Anomalies, AnomalyKind, BUFFER, CARRIER, COMPENSATIONS, Counters, DISK, Down, EngineNames, Evidence,
+    Excerpt, Frame, Gauges, LEASES, Latency, Notice, NoticeKind, RANDOM_CUT, RANDOM_FAULTS, RANDOM_RESTORE,
+    Rows, Sale, Sample, State, Status, TABLE_ROWS_MAX, TABLES,
 };
 pub use result::{
     Accepted, ActionResult, AuditSummary, DEAD_LETTERS, EXCERPTS_KEPT, Finding, Fix, FrameDetails,

@@ -109,16 +109,8 @@ pub(crate) fn step(entry: &Entry) -> Option<String> {
 
 /// The number of anomalies of one kind.
 pub(crate) fn anomaly_count(kind: AnomalyKind, total: u64) -> String {
-    match kind {
-        AnomalyKind::LostUpdates => many(total, "lost update", "lost updates"),
-        AnomalyKind::Oversold => many(total, "unit oversold", "units oversold"),
-        AnomalyKind::DuplicateOrders => many(total, "duplicate order", "duplicate orders"),
-        AnomalyKind::LostEvents => many(total, "lost event", "lost events"),
-        AnomalyKind::DoubleShipments => many(total, "double shipment", "double shipments"),
-        AnomalyKind::StaleViews => many(total, "stale view", "stale views"),
-        AnomalyKind::StrandedUnits => many(total, "stranded unit", "stranded units"),
-        AnomalyKind::DoubleCompensations => many(total, "unit returned twice", "units returned twice"),
-    }
+    let (one, several) = kind.nouns();
+    many(total, one, several)
 }
 
 /// Minutes and seconds since the shop started.

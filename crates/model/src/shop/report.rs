@@ -32,6 +32,8 @@ pub const COMPENSATIONS: &str = "compensations";
 pub const TABLE_ROWS_MAX: u64 = 1_000;
 /// The name of the notice that the carrier takes shipments again.
 pub const CARRIER: &str = "carrier";
+/// The name of a full disk among the engines that are down, and of its notices.
+pub const DISK: &str = "disk";
 /// The name of the notice that random faults were switched.
 pub const RANDOM_FAULTS: &str = "random_faults";
 /// The name of the notice that a random fault has cut the link to the broker.
@@ -74,6 +76,20 @@ named! {
 }
 
 impl AnomalyKind {
+    /// The words after a count of one, and after any other count.
+    pub const fn nouns(self) -> (&'static str, &'static str) {
+        match self {
+            Self::LostUpdates => ("lost update", "lost updates"),
+            Self::Oversold => ("unit oversold", "units oversold"),
+            Self::DuplicateOrders => ("duplicate order", "duplicate orders"),
+            Self::LostEvents => ("lost event", "lost events"),
+            Self::DoubleShipments => ("double shipment", "double shipments"),
+            Self::StaleViews => ("stale view", "stale views"),
+            Self::StrandedUnits => ("stranded unit", "stranded units"),
+            Self::DoubleCompensations => ("unit returned twice", "units returned twice"),
+        }
+    }
+
     /// The protection that prevents it.
     pub const fn protection(self) -> Protection {
         match self {
@@ -263,6 +279,7 @@ pub struct Down {
     /// Links that a trigger or a random fault has cut.
     pub cut: Vec<Link>,
     /// Engines that do not answer although no trigger cut them: `database`, `broker` or `locks`, with the error.
+    /// `disk` is among them while the database's disk refuses writes.
     pub unreachable: BTreeMap<String, String>,
     /// Processes that have crashed and not yet restarted.
     pub crashed: Vec<Process>,

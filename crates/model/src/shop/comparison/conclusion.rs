@@ -3,10 +3,10 @@
 use std::cmp::Ordering;
 
 use serde::{Deserialize, Serialize};
-use text::counted;
+use text::{counted, counted_as};
 
 use super::{CONTENDED, CURVE_STEP_MS, Comparison, Load, Measurement, SPREAD, Source};
-use crate::shop::{PARTITIONS, Routing, Stock};
+use crate::shop::{AnomalyKind, PARTITIONS, Routing, Stock};
 
 /// A difference counts from this many standard errors.
 const STANDARD_ERRORS_MIN: f64 = 3.0;
@@ -41,7 +41,7 @@ pub struct Statement {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemConclusion"))]
 pub struct Conclusion {
-    /// The findings, as sentences.
+    /// The findings, as sentences. Those about wrong rows come first.
     pub statements: Vec<Statement>,
     /// Optimistic locking, on 16 products.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -69,11 +69,14 @@ impl Comparison {
         let [optimistic_spread, optimistic_contended, atomic_contended] =
             locks.each_ref().map(|it| Some(it.as_ref()?.0));
         let mut statements: Vec<Statement> =
-            locks.into_iter().flatten().map(|(_, statement)| statement).collect();
-        if statements.is_empty() {
+            self.rows.iter().filter_map(|row| self.wrong_rows(row)).collect();
+        if locks.iter().any(Option::is_some) {
+            statements.extend(locks.into_iter().flatten().map(|(_, statement)| statement));
+        } else {
             let workloads = self.rows.chunks(self.plan.values.len().max(1));
-            statements
-                .extend(workloads.flat_map(|rows| rows.windows(2)).map(|pair| self.step(&pair[0], &pair[1])));
+            let pairs = workloads.flat_map(|rows| rows.windows(2));
+            let fair_pairs = pairs.filter(|pair| !self.flatters_wrong_value(&pair[0], &pair[1]));
+            statements.extend(fair_pairs.map(|pair| self.step(&pair[0], &pair[1])));
         }
         statements.extend(self.rows.iter().filter_map(|row| (self.plan.asks().explain)(self, row)));
         statements.dedup();
@@ -83,12 +86,54 @@ impl Comparison {
     /// The order of two rows' results; `None` if the measurement cannot tell them apart.
     pub fn order_of(&self, one: &Measurement, other: &Measurement) -> Option<Ordering> {
         let (measure, first, second) = (&self.plan.asks().measure, one.result?, other.result?);
-        let mut least = measure.least_difference.max(first.max(second) * DIFFERENCE_MIN);
-        // A count of none has no noise: the thing did not happen.
-        if !matches!(measure.source, Source::Count(_)) || first.min(second) > 0.0 {
-            least = least.max(STANDARD_ERRORS_MIN * one.noise.hypot(other.noise));
-        }
+        // One wrong row or dead letter shows that a value lets it happen, so it is never noise against none.
+        let is_against_none = matches!(measure.source, Source::Count(_)) && first.min(second) <= 0.0;
+        let least = if is_against_none {
+            0.0
+        } else {
+            let noise = STANDARD_ERRORS_MIN * one.noise.hypot(other.noise);
+            measure.least_difference.max(first.max(second) * DIFFERENCE_MIN).max(noise)
+        };
         (one.value != other.value && (first - second).abs() > least).then(|| first.total_cmp(&second))
+    }
+
+    /// Names the wrong rows that a measurement has left, if there are any.
+    fn wrong_rows(&self, row: &Measurement) -> Option<Statement> {
+        if row.wrong_rows == 0 {
+            return None;
+        }
+        let count = |kind: &AnomalyKind| {
+            let (one, several) = kind.nouns();
+            counted_as(row.anomalies.of(*kind), one, several)
+        };
+        let kinds = AnomalyKind::ALL.iter().filter(|kind| row.anomalies.of(**kind) > 0);
+        let counts = Vec::from_iter(kinds.map(count)).join(", ");
+        let reason = if self.rows.iter().all(|other| self.has_wrong_value(other)) {
+            "Every value left wrong rows, so none is safe with these settings."
+        } else {
+            "Do not use this value with these settings, whatever its other numbers are."
+        };
+        Some(Statement {
+            claim: format!("{}{}: {counts}.", self.name_of(row), self.workload_of(row)),
+            reason: reason.to_owned(),
+        })
+    }
+
+    /// Whether a row's value has left wrong rows under any of the workloads.
+    fn has_wrong_value(&self, row: &Measurement) -> bool {
+        self.rows.iter().any(|other| other.value == row.value && other.wrong_rows > 0)
+    }
+
+    /// Whether the measure would show a value that leaves wrong rows as no worse than a value that leaves none.
+    pub(super) fn flatters_wrong_value(&self, one: &Measurement, other: &Measurement) -> bool {
+        let (wrong, right) = match (self.has_wrong_value(one), self.has_wrong_value(other)) {
+            (true, false) => (one, other),
+            (false, true) => (other, one),
+            _ => return false,
+        };
+        let is_more_better = matches!(self.plan.asks().measure.source, Source::Rate(_) | Source::Orders);
+        let worse = if is_more_better { Ordering::Less } else { Ordering::Greater };
+        self.order_of(wrong, right) != Some(worse)
     }
 
     /// Says what the step from one value to the next has changed.
@@ -104,10 +149,7 @@ impl Comparison {
             }
             None => format!("the difference in {name} is within the noise ({before} and {after})"),
         };
-        let workload = match question.load {
-            Load::Clients { .. } => format!(", on {}", counted(to.products, "product")),
-            _ => String::new(),
-        };
+        let workload = self.workload_of(to);
         let (values, costs) = (
             [from, to].map(|row| key.describe(&row.value)),
             [from, to].map(|row| question.cost.format(row.cost)),
@@ -115,6 +157,14 @@ impl Comparison {
         Statement {
             claim: format!("{}, {} \u{2192} {}{workload}: {change}.", key.label(), values[0], values[1]),
             reason: format!("Cost ({}): {} \u{2192} {}.", question.cost.name, costs[0], costs[1]),
+        }
+    }
+
+    /// Names a row's workload after its value, if the question has several workloads.
+    fn workload_of(&self, row: &Measurement) -> String {
+        match self.plan.asks().load {
+            Load::Clients { .. } => format!(", on {}", counted(row.products, "product")),
+            _ => String::new(),
         }
     }
 
@@ -221,11 +271,89 @@ pub(super) mod tests {
             ("polling", [("null", 2.0, 0.0), ("10", 7.0, 0.0)], "within the noise"),
             ("retries", [("500", 8.0, 2.8), ("2000", 0.0, 0.0)], "fell from 8 to 0"),
             ("retries", [("500", 8.0, 2.8), ("600", 4.0, 2.0)], "within the noise"),
+            ("retries", [("500", 1.0, 1.0), ("2000", 0.0, 0.0)], "fell from 1 to 0"),
+            ("retries", [("2000", 0.0, 0.0), ("3000", 0.0, 0.0)], "within the noise"),
         ] {
             let mut comparison = of(question, rows);
             comparison.finish(None);
             let claim = &comparison.conclusion.as_ref().expect("a conclusion").statements[0].claim;
             assert!(claim.contains(expected), "{claim}");
+        }
+    }
+
+    fn with_wrong_rows(mut row: Measurement, kind: AnomalyKind, count: u64) -> Measurement {
+        *row.anomalies.of_mut(kind) = count;
+        Measurement { wrong_rows: row.anomalies.total(), ..row }
+    }
+
+    /// The conclusion's statements, each as one line.
+    fn concluded(question: &str, values: &[&str], rows: Vec<Measurement>) -> Vec<String> {
+        let mut plan = Question::named(question).expect("a question").plan();
+        plan.values = values.iter().map(|value| Key::parse(value)).collect();
+        let mut comparison = Comparison { plan, rows, ..Comparison::default() };
+        comparison.finish(None);
+        let statements = comparison.conclusion.expect("a conclusion").statements;
+        statements.iter().map(|it| format!("{} {}", it.claim, it.reason)).collect()
+    }
+
+    const LOST_UPDATES: &str = "Stock protection, Stock unprotected, on 1 product: 255 lost updates. Do not use this \
+        value with these settings, whatever its other numbers are.";
+
+    fn unprotected_on_one_product() -> Measurement {
+        with_wrong_rows(row("none", CONTENDED, 180.0, 1.0), AnomalyKind::LostUpdates, 255)
+    }
+
+    #[test]
+    fn a_value_with_wrong_rows_is_not_praised_under_any_workload() {
+        let rows = vec![
+            row("optimistic", SPREAD, 100.0, 1.0),
+            row("none", SPREAD, 180.0, 1.0),
+            row("optimistic", CONTENDED, 12.0, 1.0),
+            unprotected_on_one_product(),
+        ];
+        assert_eq!(concluded("locks", &["optimistic", "none"], rows), [LOST_UPDATES]);
+    }
+
+    #[test]
+    fn wrong_rows_come_before_the_ranking_of_the_locks() {
+        let rows = vec![
+            row("optimistic", CONTENDED, 4.0, 0.0),
+            row("row-lock", CONTENDED, 12.0, 0.0),
+            unprotected_on_one_product(),
+        ];
+        let statements = concluded("locks", &["optimistic", "row-lock", "none"], rows);
+        let ranking = "On 1 product, optimistic locking is slower than a row lock: 4 against 12. ";
+        assert_eq!(statements, [LOST_UPDATES, ranking]);
+    }
+
+    #[test]
+    fn two_double_shipments_are_no_noise_against_none() {
+        let shipped_twice = |value, count: u8| {
+            let measured = row(value, SPREAD, count.into(), f64::from(count).sqrt());
+            with_wrong_rows(measured, AnomalyKind::DoubleShipments, count.into())
+        };
+        let rows = vec![shipped_twice("2", 16), shipped_twice("3", 2), shipped_twice("5", 0)];
+        let statements = concluded("retention", &["2", "3", "5"], rows);
+        let expected = [
+            "2 s: 16 double shipments. Do not",
+            "3 s: 2 double shipments. Do not",
+            "fell from 16 to 2",
+            "fell from 2 to 0",
+        ];
+        assert_eq!(statements.len(), expected.len(), "{statements:#?}");
+        for (statement, words) in statements.iter().zip(expected) {
+            assert!(statement.contains(words), "{statement}");
+        }
+    }
+
+    #[test]
+    fn no_value_is_safe_if_all_leave_wrong_rows() {
+        let duplicated =
+            |value, rate| with_wrong_rows(row(value, SPREAD, rate, 0.0), AnomalyKind::DuplicateOrders, 1);
+        let statements =
+            concluded("timeout", &["500", "600"], vec![duplicated("500", 1.0), duplicated("600", 7.0)]);
+        for statement in &statements[..2] {
+            assert!(statement.contains(": 1 duplicate order. Every value left wrong rows"), "{statement}");
         }
     }
 

@@ -55,6 +55,9 @@ impl Comparison {
             return None;
         }
         let (row, lock) = (self.row(stock, products)?, self.row(Stock::RowLock, products)?);
+        if self.flatters_wrong_value(row, lock) {
+            return None;
+        }
         let name = if stock == Stock::AtomicUpdate {
             "the atomic update".to_owned()
         } else {

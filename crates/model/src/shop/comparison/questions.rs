@@ -103,7 +103,7 @@ pub struct Measure {
     pub name: &'static str,
     /// The text after a value.
     pub unit: &'static str,
-    /// A smaller difference between two rows never counts.
+    /// A smaller difference between two rows does not count, unless it is that of a count against none.
     pub least_difference: f64,
     /// The way in which it is read.
     pub source: Source,
@@ -273,7 +273,8 @@ pub static QUESTIONS: [Question; 8] = [
             0.0,
             Source::Peak(|now| now.gauges.consumer_lag),
         ),
-        advice: "The waits between all tries must add up to more than the outage. The partition waits as long.",
+        advice: "The waits between all tries must add up to more than the outage. The partition waits as long. \
+                 On Kafka, a consumer that sleeps must keep each wait below max.poll.interval.ms.",
         explain: |_, _| None,
     },
     Question {
