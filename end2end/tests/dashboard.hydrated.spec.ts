@@ -215,3 +215,19 @@ test('axe finds nothing during an outage, in Why? and on a phone in the dark', a
   expect.soft(await violations(lab.page), 'narrow and dark').toEqual([]);
   expect(await lab.page.evaluate(() => document.documentElement.scrollWidth)).toBe(360);
 });
+
+test('a shop whose status names a full disk says so in place of Live', async ({ lab, page, shop }) => {
+  const sentence = "The disk that holds the shop's database is full.";
+  let isFull = false;
+  await page.routeWebSocket(/\/feed/, (socket) => {
+    socket.connectToServer().onMessage((frame) => {
+      socket.send(isFull ? String(frame).replace('"unreachable":{}', `"unreachable":{"disk":"${sentence}"}`) : frame);
+    });
+  });
+  await shop.open();
+  isFull = true;
+  await expect(lab.at('system-status')).toHaveText('Disk full');
+  await expect(page.getByText(sentence, { exact: true })).toBeVisible();
+  isFull = false;
+  await expect(lab.at('system-status')).toContainText('Live');
+});

@@ -15,6 +15,9 @@ mod client;
 mod comparisons;
 #[path = "shops/feed.rs"]
 mod feed;
+#[cfg(target_os = "linux")]
+#[path = "shops/full_disk.rs"]
+mod full_disk;
 #[path = "shops/incidents.rs"]
 mod incidents;
 #[path = "shops/previews.rs"]

@@ -1,8 +1,8 @@
 //! Shows what all pages of a shop have at their top: the connection's state, its banners and the button Present.
 
 use leptos::prelude::*;
-use model::shop::Engines;
 use model::shop::load::Throttle;
+use model::shop::{DISK, Engines};
 
 use super::setup::{BUY_KEY, SHOP_KEY, Setup};
 use super::state::{Layout, LiveStatus, Measurements, Phase, Shop, ShopConnection};
@@ -29,6 +29,7 @@ pub fn badge(connection: ShopConnection, status: LiveStatus, measurements: Measu
         Phase::Reconnecting => ("bad", "Reconnecting"),
         Phase::Gone(_) => ("bad", "Stopped"),
         Phase::Live if measurements.is_frozen.get() => ("idle", "Frozen; the shop runs on"),
+        Phase::Live if status.down.with(|down| down.unreachable.contains_key(DISK)) => ("bad", "Disk full"),
         Phase::Live
             if !status.cut_by_user().is_empty() || status.down.with(|down| !down.unreachable.is_empty()) =>
         {

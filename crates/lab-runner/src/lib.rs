@@ -133,6 +133,16 @@ impl Error {
         Self { message: message.into(), is_disk_full: false }
     }
 
+    /// Whether a write failed because a disk had no room for it.
+    pub const fn is_disk_full(&self) -> bool {
+        self.is_disk_full
+    }
+
+    /// Creates the error of a write for which a disk had no room.
+    const fn of_full_disk(message: String) -> Self {
+        Self { message, is_disk_full: true }
+    }
+
     /// Converts an error of the journal's file.
     fn of_journal(error: &rusqlite::Error) -> Self {
         if error.sqlite_error_code() == Some(rusqlite::ErrorCode::DiskFull) {
@@ -140,7 +150,7 @@ impl Error {
                 "The disk that holds the journal is full: it grows only while {} MiB are free; make room, then try again.",
                 journal::FREE_BYTES_MIN >> 20
             );
-            return Self { message, is_disk_full: true };
+            return Self::of_full_disk(message);
         }
         Self::new(format!("the journal: {error}"))
     }

@@ -228,8 +228,15 @@ impl Consumers {
     ) -> Handling {
         loop {
             match self.try_to_handle(ctx, order, event, source).await {
-                Ok(handling) => return handling,
-                Err(halt) => recover(ctx, &halt).await,
+                Ok(Handling::CarrierRefused) => return Handling::CarrierRefused,
+                Ok(Handling::Committed) => {
+                    self.health.note_commit();
+                    return Handling::Committed;
+                }
+                Err(halt) => {
+                    self.health.note_failed_write(&halt);
+                    recover(ctx, &halt).await;
+                }
             }
         }
     }

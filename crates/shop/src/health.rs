@@ -1,10 +1,11 @@
-//! Tracks which links, engines and processes of a shop are down.
+//! Tracks which links, engines and processes of a shop are down, and whether its disk is full.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use model::shop::{CARRIER, Down, Link, NoticeKind, Process};
+use lab_runner::context::Halt;
+use model::shop::{CARRIER, DISK, Down, Link, NoticeKind, Process};
 use parking_lot::Mutex;
 
 use super::{Feed, ShopError};
@@ -13,9 +14,21 @@ use super::{Feed, ShopError};
 pub(crate) const LOCKS: &str = "locks";
 /// How long a crashed process takes to restart: long enough to be seen.
 const RESTART: Duration = Duration::from_secs(1);
+/// For this long after a failed write, the disk counts as full. Actors repeat a failed write several times as often.
+const DISK_FULL_FOR: Duration = Duration::from_secs(1);
+
+/// The latest write that the disk has refused.
+struct FailedWrite {
+    sentence: String,
+    at: Instant,
+    /// Whether a later write has committed. Reads succeed on a full disk, so only a write shows that there is room.
+    has_later_commit: bool,
+}
 
 pub(crate) struct Health {
     down: Mutex<Down>,
+    /// `None` while the disk has room. It is locked before `down`.
+    failed_write: Mutex<Option<FailedWrite>>,
     /// Whether the broker's cut is a random fault. It is read and written under the lock of `down`.
     is_cut_random: AtomicBool,
     /// The outages of the carrier in progress. It is written under the lock of `down`.
@@ -27,6 +40,7 @@ impl Health {
     pub(crate) fn new(feed: Arc<Feed>) -> Self {
         Self {
             down: Mutex::default(),
+            failed_write: Mutex::default(),
             is_cut_random: AtomicBool::new(false),
             carrier_outages: AtomicI64::new(0),
             feed,
@@ -100,6 +114,53 @@ impl Health {
         }
     }
 
+    /// Shows the disk as full if that is why a write has failed, and then returns the error for the caller.
+    pub(crate) fn note_failed_write(&self, halt: &Halt) -> Option<ShopError> {
+        let error = match halt {
+            Halt::Broken(error) if error.is_disk_full() => error.to_string(),
+            _ => return None,
+        };
+        let sentence = full_disk(&error);
+        let mut failed_write = self.failed_write.lock();
+        if failed_write.is_none() {
+            tracing::warn!("{sentence}");
+            self.down.lock().unreachable.insert(DISK.to_owned(), sentence.clone());
+            self.feed.notice(NoticeKind::Fault, DISK, sentence.clone());
+        }
+        *failed_write =
+            Some(FailedWrite { sentence: sentence.clone(), at: Instant::now(), has_later_commit: false });
+        Some(ShopError::Unavailable(sentence))
+    }
+
+    /// Notes that a transaction with writes has committed.
+    pub(crate) fn note_commit(&self) {
+        if let Some(failed) = self.failed_write.lock().as_mut() {
+            failed.has_later_commit = true;
+        }
+    }
+
+    /// Refuses an order while writes fail. Once none has failed lately, an order finds out whether there is room.
+    pub(crate) fn check_disk(&self) -> Result<(), ShopError> {
+        match &*self.failed_write.lock() {
+            Some(failed) if failed.at.elapsed() < DISK_FULL_FOR => {
+                Err(ShopError::Unavailable(failed.sentence.clone()))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Stops showing the disk as full once writes succeed again.
+    pub(crate) fn review_disk(&self) {
+        let mut failed_write = self.failed_write.lock();
+        if failed_write
+            .take_if(|failed| failed.has_later_commit && failed.at.elapsed() >= DISK_FULL_FOR)
+            .is_some()
+        {
+            self.forget(DISK);
+            self.feed.notice(NoticeKind::Fault, DISK, "The disk has room again.".into());
+        }
+    }
+
     /// Stops reporting an engine that is no longer in use.
     pub(crate) fn forget(&self, engine: &str) {
         self.down.lock().unreachable.remove(engine);
@@ -143,6 +204,13 @@ impl Health {
         pause.await;
         self.down.lock().stalled.retain(|other| *other != consumer);
     }
+}
+
+/// Says that the disk refuses writes, with the database's own error.
+pub(crate) fn full_disk(error: &str) -> String {
+    format!(
+        "The disk that holds the shop's database is full, or cannot be written ({error}). Make room on it."
+    )
 }
 
 pub(crate) fn engine_in_words(engine: &str) -> &str {

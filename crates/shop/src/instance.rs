@@ -8,8 +8,8 @@ use model::shop::comparison::{Comparison, Plan, Request};
 use model::shop::load::Throttle;
 use model::shop::scenes::SideSpec;
 use model::shop::{
-    Accepted, Action, ActionResult, AnomalyKind, AuditSummary, BrokerState, Check, EngineNames, Engines,
-    Evidence, Excerpt, FrameDetails, Held, MarkedRows, OrderPlaced, OrderRequest, OrderView, Patch,
+    Accepted, Action, ActionResult, AnomalyKind, AuditSummary, BrokerState, Check, DISK, EngineNames,
+    Engines, Evidence, Excerpt, FrameDetails, Held, MarkedRows, OrderPlaced, OrderRequest, OrderView, Patch,
     PlayState, Protections, RowFilter, Rows, ScenePlay, SceneRequest, Settings, State, Status, Trace,
     Traffic,
 };
@@ -212,7 +212,12 @@ impl Shop {
             Ok(Ok(Some(response))) => response,
             Ok(_) => unavailable("The shop was reset or stopped during this order."),
             Err(_) => {
-                unavailable("The order has no response yet and may still be placed; retry with the same key.")
+                let advice =
+                    "The order has no response yet and may still be placed; retry with the same key.";
+                match parts.down().unreachable.get(DISK) {
+                    Some(cause) => unavailable(&format!("{cause} {advice}")),
+                    None => unavailable(advice),
+                }
             }
         }
     }
@@ -286,7 +291,7 @@ impl Shop {
     /// meanwhile. [`Priority::First`] ends a running comparison of lower rank.
     ///
     /// # Errors
-    /// When the request is invalid, or another comparison runs on this server.
+    /// When the request is invalid, the server lacks the database, or another comparison runs on this server.
     pub fn compare(
         &self,
         request: Request,
@@ -298,6 +303,7 @@ impl Shop {
         let registry = registry.ok_or(ShopError::Stopped)?;
         let engines =
             Engines { store: store.unwrap_or(&self.0.engine.store).into(), ..self.0.engine.clone() };
+        registry.lab.check_store(&engines.store)?;
         self.0
             .comparisons
             .start(Job { registry, engines, owner_stopped, rank, plan })

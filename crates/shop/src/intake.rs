@@ -98,12 +98,13 @@ impl Intake {
         has_room.then(|| self.enqueue().ok()).flatten()
     }
 
-    /// Takes a place in the queue, unless the shop is overloaded or its database is down.
+    /// Takes a place in the queue, unless the shop is overloaded, its database is down, or its disk is full.
     pub(crate) fn enqueue(&self) -> Result<Queued, ShopError> {
         self.try_enqueue().inspect_err(|_| self.journal.count_refusal())
     }
 
     fn try_enqueue(&self) -> Result<Queued, ShopError> {
+        self.health.check_disk()?;
         self.health.check_database()?;
         let most = self.limits.outbox_depth;
         if self.audit.findings().gauges.outbox_depth > most {

@@ -324,6 +324,7 @@ impl OrderService {
         }
         self.progress.end_placing(id, is_placed);
         if is_placed {
+            self.health.note_commit();
             let publishing = placement.protections.publishing;
             self.messaging
                 .after_commit(placement.ctx().await, id, &event(id, 1, status(1)), publishing)
@@ -349,6 +350,7 @@ impl OrderService {
             let publishing = pinned.protections.publishing;
             ctx.work_as(actor(order), event_id(order, version), 1);
             while let Err(halt) = self.write_version(&mut ctx, order, &event, publishing).await {
+                self.health.note_failed_write(&halt);
                 recover(&mut ctx, &halt).await;
             }
             if version < LAST_VERSION || !self.progress.take_fault(order, TargetedFault::CrashService) {

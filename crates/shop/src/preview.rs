@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use lab_runner::runs::Priority;
-use model::shop::Settings;
+use model::shop::{Settings, Traffic};
 use tokio::time::sleep;
 
-use super::{Shop, ShopError, Shops, detached};
+use super::{Shop, ShopError, Shops, detached, validation};
 
 /// The most previews on one server. They do not count among [`crate::SHOPS_MAX`].
 pub const PREVIEWS_MAX: usize = 8;
@@ -15,13 +15,18 @@ pub const PREVIEW_UNWATCHED_MAX: Duration = Duration::from_secs(5);
 /// How long a preview waits for its page to connect, which is slow on a busy machine.
 const PAGE_WAIT_MAX: Duration = Duration::from_secs(30);
 const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// The traffic of every preview.
+const TRAFFIC: Traffic = Traffic { random_faults: true, ..Traffic::DEFAULT };
 
 impl Shops {
     /// Starts a preview, which stays one until it is kept.
     ///
     /// # Errors
-    /// As [`Self::start`], and when the server has no place for another preview.
+    /// As [`Self::start`], when the settings ask for other traffic or engines than a preview has, and when the
+    /// server has no place for another preview.
     pub async fn start_preview(&self, settings: Settings, rank: Priority) -> Result<Shop, ShopError> {
+        validation::preview(&settings, TRAFFIC)?;
+        let settings = Settings { traffic: TRAFFIC.into(), ..settings };
         let shops = self.clone();
         detached(async move {
             let shop = shops.start_as(settings, rank, true).await?;

@@ -98,6 +98,8 @@ pub(crate) struct Order {
     pub found: OrderFindings,
     /// Whether an earlier order has the same request key.
     pub is_duplicate: bool,
+    /// Whether a later order has the same request key.
+    has_duplicate: bool,
     /// The customer's timeout in milliseconds, if the request repeats one that had no response by then.
     resent_after_ms: Option<u32>,
     /// Whether the inbox has taken the id of the event that ships the order or returns its unit.
@@ -130,9 +132,9 @@ impl Order {
         self.is_duplicate || self.found != OrderFindings::default()
     }
 
-    /// Whether an anomaly of this kind has left it with wrong rows.
-    pub(crate) fn has_wrong_rows(&self, kind: AnomalyKind) -> bool {
-        self.is_duplicate && kind == AnomalyKind::DuplicateOrders
+    /// Whether its rows show an anomaly of this kind. A duplicate order shows only beside the order that it repeats.
+    pub(crate) fn shows(&self, kind: AnomalyKind) -> bool {
+        (self.is_duplicate || self.has_duplicate) && kind == AnomalyKind::DuplicateOrders
             || self.found.open_counts().iter().any(|(own, count)| *own == kind && *count > 0)
     }
 
@@ -384,9 +386,13 @@ impl Progress {
     }
 
     /// Notes that an order repeats the request key of an earlier one.
-    pub(crate) fn mark_duplicate(&self, id: u64) {
-        if let Some(order) = self.0.lock().orders.get_mut(&id) {
+    pub(crate) fn mark_duplicate(&self, id: u64, first: u64) {
+        let orders = &mut self.0.lock().orders;
+        if let Some(order) = orders.get_mut(&id) {
             order.is_duplicate = true;
+        }
+        if let Some(order) = orders.get_mut(&first) {
+            order.has_duplicate = true;
         }
     }
 

@@ -8,6 +8,7 @@ use tokio::sync::Mutex;
 use tokio::time::timeout;
 
 use super::ShopError;
+use super::health::full_disk;
 use lab_runner::backends::store::{BackendError, Custom, Isolation, RunDatabase, Session, Statement};
 
 /// A database that has not answered for this long counts as down.
@@ -99,5 +100,8 @@ impl Inspector {
 }
 
 pub(crate) fn unavailable(error: BackendError) -> ShopError {
-    ShopError::Unavailable(format!("The database does not answer: {}", error.into_sentence()))
+    ShopError::Unavailable(match error {
+        BackendError::NoRoom(error) => full_disk(&error),
+        other => format!("The database does not answer: {}", other.into_sentence()),
+    })
 }

@@ -4,8 +4,8 @@ use std::ops::RangeInclusive;
 
 use model::shop::scenes::SceneSpec;
 use model::shop::{
-    CUSTOMER_CHARS_MAX, IDEMPOTENCY_KEY_BYTES_MAX, KAFKA, OrderRequest, RABBITMQ, SceneRequest, Setting,
-    Settings, TrafficPatch,
+    CUSTOMER_CHARS_MAX, Engines, IDEMPOTENCY_KEY_BYTES_MAX, KAFKA, OrderRequest, RABBITMQ, SceneRequest,
+    Setting, Settings, Traffic, TrafficPatch,
 };
 use model::spec::{FieldError, LEASE_TABLE, RAFT, ZOOKEEPER};
 
@@ -19,6 +19,27 @@ pub(crate) fn settings(settings: &Settings) -> Result<(), ShopError> {
     one_of("engine.store", &settings.engine.store, &["sqlite", "postgres"])?;
     one_of("engine.broker", &settings.engine.broker, &["embedded", "nats", KAFKA, RABBITMQ])?;
     one_of("engine.locks", &settings.engine.locks, &[LEASE_TABLE, RAFT, ZOOKEEPER])
+}
+
+/// Refuses every setting of the traffic and every engine that a preview, which has this traffic, would not get.
+pub(crate) fn preview(settings: &Settings, own: Traffic) -> Result<(), ShopError> {
+    let asked = own.with(settings.traffic);
+    let engines = Engines::default();
+    let others = [
+        ("traffic.automatic", settings.traffic.automatic == Some(false)),
+        ("traffic.random_faults", asked.random_faults != own.random_faults),
+        ("engine.store", settings.engine.store != engines.store),
+        ("engine.broker", settings.engine.broker != engines.broker),
+        ("engine.locks", settings.engine.locks != engines.locks),
+    ];
+    let numbers = asked.differences(own).map(|setting| format!("traffic.{}", setting.name()));
+    let others = others.into_iter().filter(|(_, differs)| *differs).map(|(field, _)| field.to_owned());
+    let Some(field) = numbers.chain(others).next() else { return Ok(()) };
+    let message = format!(
+        "{field} cannot be set for a preview, which has the default engines and traffic with random faults. Leave it \
+         out, or start the system without preview=1."
+    );
+    Err(invalid(&field, message))
 }
 
 pub(crate) fn traffic(traffic: TrafficPatch) -> Result<(), ShopError> {

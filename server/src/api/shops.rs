@@ -18,7 +18,7 @@ use axum::response::{IntoResponse, Response};
 use lab_runner::Priority;
 use model::shop::{
     Action, ActionResult, AnomalyKind, BrokerState, Evidence, Held, MarkedRows, OrderRequest, Patch,
-    RESULTS_KEPT, RowFilter, Settings, Status, TABLE_ROWS_MAX, TRACED_TRIGGERS, Trace, Traffic, TrafficPatch,
+    RESULTS_KEPT, RowFilter, Settings, Status, TABLE_ROWS_MAX, TRACED_TRIGGERS, Trace, Traffic,
 };
 use shop::Shop;
 use text::clip;
@@ -26,8 +26,8 @@ use text::clip;
 use self::owners::Owner;
 use super::query::Pairs;
 use super::token::{self, Session};
-use crate::class::activity::Activity;
 use crate::class::follow;
+use crate::class::shop::sale_began;
 use crate::http::problem::{ApiError, ShopProblem};
 use crate::state::AppState;
 
@@ -116,8 +116,6 @@ async fn create(
     let owner = Owner::of(&state, &shown, &session);
     let rank = if owner == Owner::Teacher { Priority::First } else { Priority::InTurn };
     if is_preview {
-        let traffic = TrafficPatch { random_faults: Some(true), ..TrafficPatch::default() };
-        let settings = Settings { protections: settings.protections, traffic, ..Settings::default() };
         return Ok(created(&state, &session, &state.shops.start_preview(settings, rank).await?));
     }
     if let Owner::Guest(_) = owner {
@@ -237,8 +235,8 @@ async fn act(
     }
     let is_sale = matches!(action, Action::FlashSale { .. });
     let accepted = shop.trigger(action).await?;
-    if is_sale && state.is_teacher(&shown) {
-        state.room.set_activity(Activity::buy());
+    if is_sale {
+        sale_began(&state, &shown, &shop);
     }
     take_over(&state, &shown, shop.id());
     Ok((StatusCode::ACCEPTED, Json(accepted)).into_response())

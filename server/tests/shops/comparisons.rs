@@ -93,3 +93,14 @@ async fn a_wrong_body_or_number_is_refused() {
         refused(404, "no-such-path", &teacher.call("GET", &format!("{path}/{number}"), "").await);
     }
 }
+
+#[tokio::test]
+async fn a_database_that_the_server_lacks_is_refused_at_once() {
+    let server = Server::start().await;
+    let caller = Caller::of(&server);
+    let path = format!("{}/comparisons", caller.create(QUIET).await);
+    let sentence =
+        refused(422, "engine-missing", &caller.call("POST", &format!("{path}?store=postgres"), "").await);
+    assert!(sentence.contains("--engine postgres"), "{sentence}");
+    refused(404, "no-such-path", &caller.call("GET", &format!("{path}/1"), "").await);
+}

@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use futures::SinkExt;
 use model::journal::wire::Followed;
-use model::shop::Status;
 use model::shop::load::PAGE_VISIBLE;
+use model::shop::{Dedup, Status, Traffic};
 use server::api::shops::owners::GUEST_SHOPS_MAX;
 use shop::{PREVIEW_UNWATCHED_MAX, PREVIEWS_MAX};
 
 use super::caller::{Caller, QUIET, expect, refused};
 use super::class::Room;
-use super::client::TestResponse;
+use super::client::{Server, TestResponse};
 
 async fn preview(caller: &Caller<'_>) -> TestResponse {
     caller.send("POST /api/v1/systems?preview=1", "{}").await
@@ -50,4 +50,27 @@ async fn preview_is_the_class_s_only_once_it_is_kept_and_else_stops() {
         tokio::time::sleep(PREVIEW_UNWATCHED_MAX + Duration::from_secs(2)).await;
     }
     assert_eq!(room.guest().status("teacher").await.id, kept);
+}
+
+#[tokio::test]
+async fn a_preview_takes_protections_and_refuses_the_settings_that_it_would_not_get() {
+    let server = Server::start().await;
+    let caller = Caller::of(&server);
+    let start = async |body: &str| caller.send("POST /api/v1/systems?preview=1", body).await;
+    for (body, field) in [
+        (r#"{"engine":{"store":"nonsense"}}"#, "engine.store"),
+        (r#"{"engine":{"locks":"raft"}}"#, "engine.locks"),
+        (r#"{"traffic":{"consumers":1}}"#, "traffic.consumers"),
+        (QUIET, "traffic.orders_per_s"),
+        (r#"{"traffic":{"random_faults":false}}"#, "traffic.random_faults"),
+    ] {
+        let sentence = refused(422, "bad-body", &start(body).await);
+        assert!(sentence.contains(&format!("{field} cannot be set for a preview")), "{sentence}");
+    }
+    let status: Status = expect(201, start(r#"{"protections":{"dedup":"none"}}"#).await).json();
+    assert_eq!(status.protections.dedup, Dedup::None);
+    assert_eq!(status.traffic, Traffic { random_faults: true, ..Traffic::DEFAULT });
+    // The home page sends all settings, with the values that a preview has.
+    let all = serde_json::json!({ "traffic": status.traffic, "engine": status.engine });
+    expect(201, start(&all.to_string()).await);
 }

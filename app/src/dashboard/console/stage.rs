@@ -1,7 +1,7 @@
 //! Shows the console's stage: the flow, a scene with the live shop around it, or a race.
 
 use leptos::prelude::*;
-use model::shop::{Link, Process};
+use model::shop::{DISK, Link, Process};
 
 use super::{flow, manual, race, verdict};
 use crate::dashboard::dialogs::steps;
@@ -141,6 +141,9 @@ pub fn overload(measurements: Measurements) -> Option<&'static str> {
 /// frequent random outages get none.
 fn note(status: LiveStatus, measurements: Measurements, playlist: Playlist) -> String {
     let down = status.down.get();
+    if let Some(sentence) = down.unreachable.get(DISK) {
+        return sentence.clone();
+    }
     if let Some((engine, error)) = down.unreachable.first_key_value() {
         return unreachable(engine, error);
     }

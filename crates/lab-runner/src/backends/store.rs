@@ -322,6 +322,9 @@ pub enum BackendError {
     /// The connection was lost before the response, so the outcome is unknown.
     #[error("the connection was lost: {0}")]
     Lost(String),
+    /// The database's disk is full, or refuses a write for another reason.
+    #[error("{0}")]
+    NoRoom(String),
     /// An internal error.
     #[error("{0}")]
     Broken(String),
@@ -331,7 +334,7 @@ impl BackendError {
     /// Returns the message without the error's prefix.
     pub fn into_sentence(self) -> String {
         match self {
-            Self::Lost(sentence) | Self::Broken(sentence) => sentence,
+            Self::Lost(sentence) | Self::NoRoom(sentence) | Self::Broken(sentence) => sentence,
             other => other.to_string(),
         }
     }

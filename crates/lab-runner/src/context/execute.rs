@@ -35,6 +35,7 @@ impl Tools {
                     return Ok(Err(DatabaseRefusal { refusal, code, message, sql }));
                 }
                 Err(BackendError::Lost(reason)) => return Err(Halt::Lost(reason)),
+                Err(BackendError::NoRoom(reason)) => return Err(Halt::Broken(Error::of_full_disk(reason))),
                 Err(BackendError::Broken(reason)) => return Err(Halt::Broken(Error::new(reason))),
             }
         }

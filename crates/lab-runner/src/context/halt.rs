@@ -23,6 +23,7 @@ impl Halt {
     pub(super) fn from_backend(error: BackendError) -> Self {
         match error {
             BackendError::Lost(reason) => Self::Lost(reason),
+            BackendError::NoRoom(reason) => Self::Broken(Error::of_full_disk(reason)),
             other => Self::Broken(Error::new(other.to_string())),
         }
     }

@@ -98,6 +98,17 @@ impl LabRunner {
         .await
     }
 
+    /// Checks that the lab has the named database, or can start it.
+    ///
+    /// # Errors
+    /// When it is PostgreSQL, and that is not configured or did not start.
+    pub fn check_store(&self, store: &str) -> Result<(), StartError> {
+        match self.inner.provisioner.postgres.state().why_unavailable() {
+            Some(reason) if store == "postgres" => Err(StartError::missing("store", reason)),
+            _ => Ok(()),
+        }
+    }
+
     /// Provides the named database and lock service for the scratch shop of a comparison, which uses the embedded broker.
     pub async fn scratch_engines(
         &self,

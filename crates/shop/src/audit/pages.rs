@@ -59,7 +59,7 @@ impl Pages<'_> {
         } else if filter.is_wrong || filter.anomaly.is_some() {
             let orders = filter.order_id.map_or(0..=u64::MAX, |id| id..=id);
             let is_wanted = |order: &Order| match filter.anomaly {
-                Some(kind) => order.has_wrong_rows(kind),
+                Some(kind) => order.shows(kind),
                 None => order.anomaly_in(table).is_some(),
             };
             selection.orders = Some(self.progress.newest_orders(orders, is_wanted, WRONG_ORDERS_MAX));

@@ -81,6 +81,7 @@ impl Rounds<'_> {
         if let Some(audited) = audited.filter(|_| !audit.health.is_cut(Link::Database)) {
             audit.health.report(Link::Database.name(), audited.err().map(BackendError::into_sentence));
         }
+        audit.health.review_disk();
         audit.journal.catch_up().await;
         let Gauges { outbox_depth, consumer_lag, .. } = self.findings.gauges;
         let is_drained = is_broker_read && are_tables_read && outbox_depth + consumer_lag == 0;
@@ -193,7 +194,7 @@ impl Rounds<'_> {
             if (1..id).contains(&first) {
                 self.findings.anomalies.duplicate_orders += 1;
                 self.audit.ledger.lock().totals_of(id).duplicate_orders += 1;
-                self.audit.progress.mark_duplicate(id);
+                self.audit.progress.mark_duplicate(id, first);
                 self.rows.list(AnomalyKind::DuplicateOrders, id);
                 self.audit.journal.flow().add_damage(AnomalyKind::DuplicateOrders, 1, Some(id), None);
                 let text = format!("One request placed two orders: {first} and {id}.");

@@ -147,11 +147,16 @@ impl<'a> Placement<'a> {
             Ok(attempt) => return attempt,
             Err(halt) => halt,
         };
+        let no_room = service.health.note_failed_write(&halt);
         recover(self.ctx().await, &halt).await;
         // Only the table knows whether the order committed: a commit's answer can be lost.
         let exists = query("select id from orders where id = $1", [integer(self.id)]);
         let found = self.look_up(row(ORDERS, order_name(self.id)), exists).await;
-        if found.records.is_empty() { Attempt::Conflict } else { Attempt::Placed }
+        if found.records.is_empty() {
+            no_room.map_or(Attempt::Conflict, Attempt::Failed)
+        } else {
+            Attempt::Placed
+        }
     }
 
     /// Waits before the next attempt; false when there is none.

@@ -76,6 +76,7 @@ impl Outbox {
     pub(crate) async fn relay(self: Arc<Self>, mut ctx: ActorContext) {
         loop {
             if let Err(halt) = self.relay_batch(&mut ctx).await {
+                self.health.note_failed_write(&halt);
                 recover(&mut ctx, &halt).await;
             }
         }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::shop::scenes::{SceneSpec, SideSpec};
-use model::shop::{Action, ActionResult, Link, Listing, StepKind, Trace};
+use model::shop::{Action, ActionResult, DISK, Link, Listing, StepKind, Trace};
 use tokio::time::{Instant, sleep};
 
 use super::code;
@@ -163,6 +163,9 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
         let has_refusal = self.results.iter().any(|result| result.counters.refused > 0);
         match silent.first_key_value() {
             None => self.engines_answered = Instant::now(),
+            Some((engine, sentence)) if engine == DISK => {
+                return Err(ShopError::Unavailable(sentence.clone()));
+            }
             Some((engine, error)) if has_refusal || self.engines_answered.elapsed() > SILENCE_MAX => {
                 return Err(ShopError::Unavailable(format!(
                     "The {} is down: {error}",

@@ -1,6 +1,6 @@
-//! Tests that an error of PostgreSQL around an order's commit neither loses nor repeats the order.
+//! Tests that an error of PostgreSQL around an order's commit neither loses nor repeats the order, and is reported.
 
-use model::shop::OrderRequest;
+use model::shop::{DISK, OrderRequest, State};
 use serde_json::json;
 use shop::{Limits, ShopError};
 use sqlx::Connection;
@@ -52,5 +52,28 @@ async fn the_audit_reports_an_abandoned_order() {
     assert!(matches!(refused, Err(ShopError::SoldOut(_))), "{refused:?}");
     shop.idle().await;
     assert_eq!(shop.notices().await.iter().filter(|notice| notice.name == "abandoned-order").count(), 1);
+    shop.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs PostgreSQL: ./dev test"]
+async fn a_full_disk_is_shown_until_an_order_finds_room() {
+    let server = Server::start(Limits::default()).await;
+    let shop = server.shop(json!({ "engine": { "store": "postgres" } })).await;
+    let trigger = "create function fail() returns trigger language plpgsql as \
+                   $$ begin raise exception 'could not extend file' using errcode = '53100'; end $$; \
+                   create trigger fail before insert on orders for each row execute function fail()";
+    execute(&shop, trigger).await;
+    let refusal = shop.order(OrderRequest::default(), None).await.expect_err("no room").to_string();
+    assert!(refusal.starts_with("The disk") && refusal.contains("could not extend file"), "{refusal}");
+
+    // The audit's reads succeed meanwhile, which says nothing about the disk.
+    execute(&shop, "drop trigger fail on orders").await;
+    tokio::time::sleep(std::time::Duration::from_millis(2_500)).await;
+    assert_eq!(shop.report().down.unreachable.get(DISK), Some(&refusal));
+
+    shop.order(OrderRequest::default(), None).await.expect("an order");
+    shop.until("running", |status| status.state == State::Running).await;
+    assert_eq!(shop.audited().await.sample.counters.orders, 1);
     shop.stop().await;
 }

@@ -90,8 +90,10 @@ async fn a_flood_of_one_kind_hides_neither_the_rows_nor_the_evidence_of_another(
 
     assert_eq!(newest(&shop, AnomalyKind::DuplicateOrders).orders, struck);
     let filter = RowFilter { anomaly: Some(AnomalyKind::DuplicateOrders), ..RowFilter::default() };
-    let rows = shop.page("orders", &filter, None, 8).await.expect("a page").page.rows;
-    assert_eq!(Vec::from_iter(rows.iter().map(|row| crate::harness::number(row, "id"))), struck[1..]);
+    let found = shop.page("orders", &filter, None, 8).await.expect("a page");
+    let ids = Vec::from_iter(found.page.rows.iter().map(|row| crate::harness::number(row, "id")));
+    assert_eq!(ids, [struck[1], struck[0]]);
+    assert_eq!(Vec::from_iter(found.wrong.iter().map(|mark| mark.index)), [0]);
     server.shops.close().await;
 }
 

@@ -61,7 +61,7 @@ pub const CREATE: Call = Call {
         Parameter {
             name: "preview",
             text: "With 1, the system is the home page's: it has the default engines and traffic with random faults, counts for \
-               no owner, and stops after 30 s without a watcher or a request, unless it is kept.",
+               no owner, and stops after 30 s without a watcher or a request, unless it is kept. Other engines or traffic are refused.",
             takes: ParameterType::Name(FLAG),
         },
     ],

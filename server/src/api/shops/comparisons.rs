@@ -50,6 +50,7 @@ pub(in crate::api) const COMPARE: Call = Call {
         "not-json",
         "too-large",
         "broken-body",
+        "engine-missing",
         "system-busy",
     ],
     limits: &[

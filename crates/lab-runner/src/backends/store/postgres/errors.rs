@@ -8,6 +8,9 @@ use crate::backends::store::BackendError;
 /// The SQLSTATEs of a backend that is terminated by another session or by a shutdown.
 const TERMINATED: [&str; 3] = ["57P01", "57P02", "57P03"];
 
+/// The SQLSTATE `disk_full`.
+const DISK_FULL: &str = "53100";
+
 /// Advice to add to an error's message, by its SQLSTATE.
 const ADVICE: [(&str, &str); 5] = [
     (TOO_MANY_CONNECTIONS, ". Close other connections to it, or ask for fewer actors."),
@@ -31,6 +34,9 @@ pub(super) fn lost(error: sqlx::Error) -> BackendError {
             if error.code().is_some_and(|code| TERMINATED.contains(&code.as_ref())) =>
         {
             BackendError::Lost(format!("PostgreSQL: {}", error.message()))
+        }
+        sqlx::Error::Database(error) if error.code().is_some_and(|code| code == DISK_FULL) => {
+            BackendError::NoRoom(format!("PostgreSQL: {}", error.message()))
         }
         sqlx::Error::Database(error) => {
             let code = error.code().unwrap_or_default();

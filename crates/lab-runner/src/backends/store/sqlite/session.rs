@@ -259,7 +259,14 @@ fn begin(isolation: Isolation) -> &'static str {
 
 /// Converts an error that is not a refusal into an internal error.
 pub(super) fn internal_error(error: &rusqlite::Error) -> BackendError {
-    BackendError::Broken(format!("SQLite: {error}"))
+    let message = format!("SQLite: {error}");
+    match error.sqlite_error().map(|error| error.extended_code) {
+        // SQLite reports a quota, a limit on a file's size, and a log whose index cannot grow as errors of I/O.
+        Some(ffi::SQLITE_FULL | ffi::SQLITE_IOERR_WRITE | ffi::SQLITE_IOERR_SHMSIZE) => {
+            BackendError::NoRoom(message)
+        }
+        _ => BackendError::Broken(message),
+    }
 }
 
 /// Converts an error by its extended code (<https://sqlite.org/rescode.html>).
