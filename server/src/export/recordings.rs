@@ -91,21 +91,46 @@ where
     record().await
 }
 
+/// Returns the comparison once it has finished. It can be `overloaded` from its first row on, and still goes on.
 async fn compare(router: &Router) -> Result<String, String> {
     for _ in 0..POLLS_MAX {
         let json = get(router, COMPARISON, StatusCode::OK).await?;
         let comparison: Comparison = serde_json::from_str(&json).map_err(|error| error.to_string())?;
-        match comparison.error {
-            Some(error) => return Err(format!("The comparison of the locks failed. {error}")),
-            None if comparison.overloaded => {
+        if let Some(error) = comparison.error {
+            return Err(format!("The comparison of the locks failed. {error}"));
+        }
+        if comparison.finished {
+            if comparison.overloaded {
                 tracing::warn!(
                     "the site's comparison of locks has no conclusion: export again on an idle machine"
                 );
-                return Ok(json);
             }
-            None if comparison.finished => return Ok(json),
-            None => tokio::time::sleep(POLL_EVERY).await,
+            return Ok(json);
         }
+        tokio::time::sleep(POLL_EVERY).await;
     }
     Err("The comparison of the locks did not end in time.".to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    use axum::{Json, routing};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn an_overloaded_comparison_is_exported_only_once_it_has_finished() {
+        let polls = Arc::new(AtomicUsize::new(0));
+        let answer = move || {
+            let finished = polls.fetch_add(1, Ordering::Relaxed) > 0;
+            std::future::ready(Json(Comparison { overloaded: true, finished, ..Comparison::default() }))
+        };
+        let json =
+            compare(&Router::new().route(COMPARISON, routing::get(answer))).await.expect("a comparison");
+        let exported: Comparison = serde_json::from_str(&json).expect("its JSON");
+        assert!(exported.finished && exported.overloaded, "{exported:?}");
+    }
 }
