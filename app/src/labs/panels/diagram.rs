@@ -57,8 +57,9 @@ const ZOOM_OUT: &str = "Zoom out";
 const SHARED: &str = "The consumers share partition 0 as one queue: the next message goes to the first \
     consumer that asks. In a Kafka consumer group, a partition has one consumer.";
 /// The note below a run with tables on both sides of the broker.
-const ONE_DATABASE: &str = "The tables of both services are in one database, but no transaction spans them. \
-    On SQLite they share its write lock.";
+const ONE_DATABASE: &str = "The tables of both services are in one database, but no transaction spans them.";
+/// Follows that note in a run on SQLite.
+const ONE_LOCK: &str = "They share SQLite's write lock.";
 
 /// The most entries for which a run is drawn as SVG for readers without JavaScript.
 const SVG_ENTRIES_MAX: usize = 60;
@@ -169,6 +170,7 @@ fn Notes(replay: Replay, catalog: CatalogHandle, painter: Painter) -> impl IntoV
     let has_axis = move || replay.view.get() != View::Map;
     let remarks = move || {
         let has = |table: &str| replay.with_folded(|folded| folded.lane(table).is_some()).unwrap_or_default();
+        let has_one_lock = replay.with_folded(|folded| folded.has_one_lock).unwrap_or_default();
         let remarks = [
             (has_axis() && has_sampled_waits(replay), "Lock waits are sampled, so short ones are not drawn."),
             (
@@ -177,6 +179,7 @@ fn Notes(replay: Replay, catalog: CatalogHandle, painter: Painter) -> impl IntoV
             ),
             (has("partition 0") && replay.shares_queue(catalog), SHARED),
             (has(SHIPMENTS), ONE_DATABASE),
+            (has(SHIPMENTS) && has_one_lock, ONE_LOCK),
         ];
         let message = remarks.into_iter().filter(|(applies, _)| *applies);
         message.fold(" ".to_owned(), |all, (_, remark)| all + remark + " ")

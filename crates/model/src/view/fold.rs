@@ -106,7 +106,7 @@ pub struct FoldedRun {
     /// Whether events are deltas, which add to the view instead of replacing it.
     has_deltas: bool,
     /// Whether the database has only a single, global write lock.
-    has_one_lock: bool,
+    pub has_one_lock: bool,
     /// The changes that each actor lane's open transaction will make when it commits.
     waiting: HashMap<usize, Vec<(usize, row_values::Change)>>,
     /// For each versioned row's lane, the version that its latest write replaced.

@@ -20,8 +20,10 @@ const SPAN_LEGEND: [&str; 7] = [
     "process pause",
     "lease; the holder is not notified when it expires. Dashed: it may have expired",
     "uncommitted write",
-    "lock, held until the transaction ends or fails; SQLite locks all rows at once",
+    "lock in PostgreSQL, held until the transaction ends or fails",
 ];
+/// The legend of a lock in a run on SQLite.
+const DATABASE_LOCK: &str = "lock, held until the transaction ends or fails; SQLite locks all rows at once";
 /// The note below a map.
 const MAP_KEY: &str = "The rings and the bold arrow show the current step.";
 /// Follows that note if the boxes are too small for labels.
@@ -71,6 +73,8 @@ pub struct LegendItems {
     has_messages: bool,
     has_broker: bool,
     has_outbox: bool,
+    /// Whether the run's database is SQLite, with its one lock.
+    has_one_lock: bool,
     /// Whether a map has too many boxes to show text in them.
     has_crowd: bool,
 }
@@ -97,13 +101,15 @@ impl LegendItems {
             has_messages: folded.has_messages(),
             has_broker: folded.count(MarkKind::Publish) > 0,
             has_outbox: folded.outbox.ever() > 0,
+            has_one_lock: folded.has_one_lock,
             has_crowd: folded.lanes.iter().filter(|lane| lane.kind == LaneKind::Actor).count() > map::CROWD,
         }
     }
 
     /// Renders each kind with its meaning, as list items.
     pub fn told(self, view: View) -> impl IntoView {
-        let Self { kinds, has_span_kind, has_messages, has_broker, has_outbox, has_crowd } = self;
+        let Self { kinds, has_span_kind, has_messages, has_broker, has_outbox, has_one_lock, has_crowd } =
+            self;
         let has_map = view == View::Map;
         let key = if has_map { map::key(MIDDLE, has_broker, has_outbox) } else { Vec::new() };
         let key = key.into_iter().map(|(shapes, meaning)| legend_item(picture(shapes), meaning)).each();
@@ -112,7 +118,11 @@ impl LegendItems {
         let kinds = if has_map { Vec::new() } else { kinds };
         let told = kinds.into_iter().filter_map(|kind| Some((kind, mark_text(kind, has_messages)?)));
         let bars = (0..SPAN_BARS.len()).filter(|place| has_span_kind[*place] && !has_map);
-        let bars = bars.map(|place| (bar_picture(SPAN_BARS[place]), SPAN_LEGEND[place]));
+        let bar_text = |place: usize| match SPAN_BARS[place].0 {
+            SpanKind::Lock if has_one_lock => DATABASE_LOCK,
+            _ => SPAN_LEGEND[place],
+        };
+        let bars = bars.map(|place| (bar_picture(SPAN_BARS[place]), bar_text(place)));
         let items = told.map(|(kind, meaning)| (of_mark(kind), meaning)).chain(bars);
         let items = items.map(|(picture, meaning)| legend_item(picture, meaning));
         (items.each(), about_map, key)
