@@ -124,3 +124,32 @@ test('a replay that cannot strike says why, and switches nothing', async ({ lab,
   await expect(lab.at('why-replayed')).toContainText('the broker is cut off');
   expect((await shop.status()).protections.dedup).toBe('none');
 });
+
+test('a count of two kinds opens each, and duplicate orders come with the orders that they repeat', async ({ lab, page, shop }) => {
+  await damage(shop, 'double_shipments');
+  await damage(shop, 'duplicate_orders');
+  await shop.open();
+  const count = lab.at('damage-duplicates');
+  for (const [words, kind] of [['1 double shipment', 'double_shipments'], ['1 duplicate order', 'duplicate_orders']] as const) {
+    await count.getByText(words).click();
+    await expect(lab.at('check')).toHaveAttribute('data-kind', kind);
+    await expect(lab.at('why-rows').locator('tbody tr')).toHaveCount(2);
+    await page.keyboard.press('Escape');
+  }
+
+  await count.getByRole('button').press('Enter');
+  await expect(lab.at('check')).toHaveAttribute('data-kind', 'double_shipments');
+  await lab.at('why-other').click();
+  await expect(lab.at('check')).toHaveAttribute('data-kind', 'duplicate_orders');
+  await expect(wrongRows(lab)).toHaveCount(1);
+});
+
+test('Why? on a stopped shop says that its rows are deleted', async ({ lab, shop }) => {
+  await damage(shop, 'double_shipments');
+  await shop.open();
+  await shop.stop();
+  await expect(lab.at('system-status')).toHaveText('Stopped');
+  lab.watch.allow(/status of 404/);
+  await lab.at('damage-duplicates').getByRole('button').click();
+  await expect(lab.at('why-rows')).toHaveText("This shop is not running. A shop's rows are deleted when it stops.");
+});

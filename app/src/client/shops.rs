@@ -6,11 +6,27 @@ use model::shop::{
     RowFilter, ScenePlay, SceneRequest, Settings, Status, Trace,
 };
 
-use super::transport::{Failure, Method, call, json, post_on_leaving};
+use super::transport::{self, Failure, Method, Response, json, post_on_leaving};
 
 const SHOPS: &str = "/api/v1/systems";
 /// In place of an id: the teacher's newest shop on a shared server.
 pub const TEACHER: &str = "teacher";
+/// The type of the problem that a shop does not run.
+const NO_SUCH_SHOP: &str = "/problems/no-such-system";
+/// Stands in for the API's sentence about that problem, which is written for programs.
+const NOT_RUNNING: &str = "This shop is not running. A shop's rows are deleted when it stops.";
+
+/// Sends a request, and words the failure of a shop that does not run for the page's reader.
+async fn call(method: Method, path: &str, body: Option<String>) -> Result<Response, Failure> {
+    transport::call(method, path, body).await.map_err(for_reader)
+}
+
+fn for_reader(failure: Failure) -> Failure {
+    match failure.kind.as_str() {
+        NO_SUCH_SHOP => Failure { detail: NOT_RUNNING.to_owned(), ..failure },
+        _ => failure,
+    }
+}
 
 /// The path of a shop, or of something below it.
 pub fn path(id: &str, rest: &str) -> String {
@@ -89,6 +105,11 @@ pub(crate) async fn trace(id: &str, order: u64) -> Result<Trace, Failure> {
 /// Places an order.
 pub async fn order(id: &str, order: &OrderRequest) -> Result<OrderPlaced, Failure> {
     call(Method::Post, &path(id, "/orders"), json(order)).await?.parse()
+}
+
+/// Places an order, or returns the one that an earlier request with this idempotency key has placed.
+pub async fn order_once(id: &str, order: &OrderRequest, key: &str) -> Result<OrderPlaced, Failure> {
+    transport::post_once(&path(id, "/orders"), json(order), key).await.map_err(for_reader)?.parse()
 }
 
 /// Fetches the newest rows of a table that match a filter.

@@ -4,9 +4,13 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 #[cfg(feature = "hydrate")]
-pub use self::in_browser::{Socket, open_websocket, send};
+use self::in_browser::send_with_key;
+#[cfg(feature = "hydrate")]
+pub use self::in_browser::{Socket, open_websocket};
 #[cfg(not(feature = "hydrate"))]
-pub use self::on_server::{Socket, send};
+pub use self::on_server::Socket;
+#[cfg(not(feature = "hydrate"))]
+use self::on_server::send_with_key;
 
 /// The error of the dashboard and the playground when there is no response.
 pub(crate) const UNREACHABLE: &str = "The server does not answer.";
@@ -49,6 +53,9 @@ pub struct Failure {
     /// The HTTP status; 0 if there was no response.
     #[serde(skip)]
     pub status: u16,
+    /// The problem's type, such as `/problems/bad-body`; empty if the response has none.
+    #[serde(default, rename = "type")]
+    pub kind: String,
     /// The sentence for the user.
     pub detail: String,
     /// The line of an error in a SQL script.
@@ -60,7 +67,7 @@ pub struct Failure {
 impl Failure {
     /// Creates a failure that has no response.
     pub fn new(detail: String) -> Self {
-        Self { status: 0, detail, line: None, column: None }
+        Self { status: 0, kind: String::new(), detail, line: None, column: None }
     }
 
     /// Whether the server says that the resource does not exist.
@@ -72,6 +79,16 @@ impl Failure {
     pub fn is_temporary(&self) -> bool {
         matches!(self.status, 0 | 429 | 500..)
     }
+}
+
+/// Sends a request, with a JSON body if there is one. Returns nothing if the server cannot be reached.
+pub async fn send(method: Method, path: &str, body: Option<String>) -> Option<Response> {
+    send_with_key(method, path, body, None).await
+}
+
+/// Like [`call`], for a POST that is safe to repeat with the same idempotency key.
+pub async fn post_once(path: &str, body: Option<String>, key: &str) -> Result<Response, Failure> {
+    successful(send_with_key(Method::Post, path, body, Some(key)).await)
 }
 
 /// Sends a request, and turns everything but a successful response into a failure.
@@ -127,22 +144,34 @@ mod in_browser {
     /// A shop's feed sends several frames a second, so a connection that is silent for this long is dead.
     const SILENCE_MS_MAX: u32 = 10_000;
 
-    /// Sends a request, with a JSON body if there is one. Returns nothing if the server cannot be reached.
-    pub async fn send(method: Method, path: &str, body: Option<String>) -> Option<Response> {
+    pub async fn send_with_key(
+        method: Method,
+        path: &str,
+        body: Option<String>,
+        key: Option<&str>,
+    ) -> Option<Response> {
         let _open = crate::client::postgres_wait::OpenRequest::begin();
         // The browser's own message is of no use to the user, so it is only logged.
-        fetch(method, path, body).await.inspect_err(|error| leptos::logging::log!("{error}")).ok()
+        fetch(method, path, body, key).await.inspect_err(|error| leptos::logging::log!("{error}")).ok()
     }
 
-    async fn fetch(method: Method, path: &str, body: Option<String>) -> Result<Response, gloo_net::Error> {
+    async fn fetch(
+        method: Method,
+        path: &str,
+        body: Option<String>,
+        key: Option<&str>,
+    ) -> Result<Response, gloo_net::Error> {
         let file = StaticSite::current().map(|site| site.base + &StaticSite::data_file(path));
-        let request = RequestBuilder::new(file.as_deref().unwrap_or(path)).method(match method {
+        let mut request = RequestBuilder::new(file.as_deref().unwrap_or(path)).method(match method {
             Method::Get => http::Method::GET,
             Method::Post => http::Method::POST,
             Method::Put => http::Method::PUT,
             Method::Patch => http::Method::PATCH,
             Method::Delete => http::Method::DELETE,
         });
+        if let Some(key) = key {
+            request = request.header("idempotency-key", key);
+        }
         let response = match body {
             Some(body) => request.header("content-type", "application/json").body(body)?.send().await?,
             None => request.send().await?,
@@ -186,7 +215,7 @@ mod in_browser {
 mod on_server {
     use super::{Method, Response};
 
-    pub async fn send(_: Method, _: &str, _: Option<String>) -> Option<Response> {
+    pub async fn send_with_key(_: Method, _: &str, _: Option<String>, _: Option<&str>) -> Option<Response> {
         None
     }
 
@@ -221,7 +250,8 @@ mod tests {
     #[test]
     fn problem_keeps_its_detail_and_position() {
         let failure = outcome(422, r#"{"status": 422, "detail": "No END.", "line": 3, "column": 7}"#);
-        let expected = Failure { status: 422, detail: "No END.".into(), line: Some(3), column: Some(7) };
+        let expected =
+            Failure { status: 422, line: Some(3), column: Some(7), ..Failure::new("No END.".into()) };
         assert_eq!(failure, Err(expected));
     }
 

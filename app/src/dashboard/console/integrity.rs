@@ -25,12 +25,29 @@ const BACKLOG_MIN: u64 = 250;
 const NO_ACTIVITY: &str =
     "Each wrong row will be listed here with its SQL, and so will each fault that a protection stops.";
 
+/// The tone and the words of the audit's verdict (tracked).
+pub fn summary(Shop { connection, status, measurements, .. }: Shop) -> (&'static str, String) {
+    let open = measurements.damage.get().open;
+    // The audit judges an order only after its events. An outage has its own note.
+    let backlog = measurements.sample.with(|now| now.gauges.consumer_lag + now.gauges.outbox_depth);
+    // The audit cannot judge an order while one of its events is a dead letter.
+    let dead_letters = measurements.sample.with(|sample| sample.gauges.dead_letters);
+    if open.total() > 0 {
+        ("bad", wrong_rows(&open))
+    } else if dead_letters > 0 {
+        ("idle", awaits_redrive(dead_letters))
+    } else if backlog >= BACKLOG_MIN && !status.is_down(Link::Broker) {
+        ("idle", format!("Audit: {} behind", many(backlog, "event", "events")))
+    } else if connection.phase.get() == Phase::Live {
+        ("good", "Audit: no wrong rows".to_owned())
+    } else {
+        ("idle", "Audit: no data".to_owned())
+    }
+}
+
 /// Renders the open damage for the page's head. A press opens the kind of the newest finding.
 pub fn verdict(shop: Shop) -> AnyView {
-    let Shop { connection, status, measurements, dialogs, .. } = shop;
-    // The audit judges an order only after its events. An outage has its own note.
-    let backlog = move || measurements.sample.with(|now| now.gauges.consumer_lag + now.gauges.outbox_depth);
-    let is_behind = move || backlog() >= BACKLOG_MIN && !status.is_down(Link::Broker);
+    let Shop { measurements, dialogs, .. } = shop;
     let open = move || measurements.damage.get().open;
     let newest = move || {
         let is_open = |finding: &&Finding| !finding.is_harmless && open().of(finding.kind) > 0;
@@ -38,19 +55,15 @@ pub fn verdict(shop: Shop) -> AnyView {
             measurements.audit.with(|audit| audit.findings.iter().find(is_open).map(|finding| finding.kind));
         listed.or_else(|| AnomalyKind::ALL.iter().copied().find(|kind| open().of(*kind) > 0))
     };
-    // The audit cannot judge an order while one of its events is a dead letter.
     let dead_letters = move || measurements.sample.with(|sample| sample.gauges.dead_letters);
     let explain = move || match untrack(newest) {
         Some(kind) => why::open_kind(shop, kind),
         None if untrack(dead_letters) > 0 => open_rows(dialogs, DEAD_LETTERS, RowFilter::default()),
         None => browser::scroll_soon(testids::INTEGRITY, false),
     };
-    let state = Memo::new(move |_| match open() {
-        open if open.total() > 0 => ("bad", ask_why(&open)),
-        _ if dead_letters() > 0 => ("idle", awaits_redrive(dead_letters())),
-        _ if is_behind() => ("idle", format!("Audit: {} behind", many(backlog(), "event", "events"))),
-        _ if connection.phase.get() == Phase::Live => ("good", "Audit: no wrong rows".to_owned()),
-        _ => ("idle", "Audit: no data".to_owned()),
+    let state = Memo::new(move |_| match summary(shop) {
+        (tone, words) if open().total() > 0 => (tone, format!("{words} \u{b7} {WHY}")),
+        other => other,
     });
     view! {
         <button type="button" class="dash-audit-verdict" data-testid=testids::AUDIT_VERDICT data-tone=text(move || state.get().0) on:click=press(explain)>
@@ -61,13 +74,26 @@ pub fn verdict(shop: Shop) -> AnyView {
 }
 
 /// Renders the number of wrong rows of some kinds. While there are any, it is a button that opens them.
+///
+/// A click on one kind's words opens that kind. Any other press opens the first, whose dialog links to the others.
 pub fn count(shop: Shop, kinds: &'static [AnomalyKind]) -> AnyView {
     let open = move || shop.measurements.damage.get().open;
-    let first = Memo::new(move |_| kinds.iter().copied().find(|kind| open().of(*kind) > 0));
+    let wrong_kinds =
+        Memo::new(move |_| Vec::from_iter(kinds.iter().copied().filter(|kind| open().of(*kind) > 0)));
+    let words = move |(index, kind): (usize, AnomalyKind)| {
+        let open_own = move |event: web_sys::MouseEvent| {
+            event.stop_propagation();
+            why::open_kind(shop, kind);
+        };
+        view! { {(index > 0).then_some(", ")}<span on:click=open_own>{text(move || cards::open_count(kind, open().of(kind)))}</span> }
+    };
     piece(move || {
-        let label = text(move || cards::damage(&open(), kinds).join(", "));
-        let Some(kind) = first.get() else { return label.into_any() };
-        view! { <button type="button" class="dash-count" on:click=press(move || why::open_kind(shop, kind))>{label}</button> }.into_any()
+        let shown = wrong_kinds.get();
+        let Some(&first) = shown.first() else {
+            return cards::damage(&Anomalies::default(), kinds).join(", ").into_any();
+        };
+        let label = shown.into_iter().enumerate().map(words).each();
+        view! { <button type="button" class="dash-count" on:click=press(move || why::open_kind(shop, first))>{label}</button> }.into_any()
     })
     .into_any()
 }
@@ -210,10 +236,10 @@ fn notice(shop: Shop, Notice { at_ms, kind, name, text, .. }: Notice) -> AnyView
 }
 
 /// The audit's verdict while there is open damage.
-fn ask_why(open: &Anomalies) -> String {
+fn wrong_rows(open: &Anomalies) -> String {
     match cards::damage(open, AnomalyKind::ALL).as_slice() {
-        [only] => format!("{only} \u{b7} {WHY}"),
-        _ => format!("{} \u{b7} {WHY}", problems(open.total())),
+        [only] => only.clone(),
+        _ => problems(open.total()),
     }
 }
 

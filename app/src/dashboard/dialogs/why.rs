@@ -120,7 +120,7 @@ fn explanation(shop: Shop, subject: WhySubject, evidence: Option<&Evidence>) -> 
     view! {
         <p>{integrity::anomaly_cause(kind)}" "{shortcut}</p>
         {wrong_rows::show(shop, kind, filters)}
-        {other_kinds(shop, kind)}
+        {other_kinds(shop, kind, is_about_all)}
         {is_row_newer.then(|| note("quiet", ROW_IS_NEWER))}
         {evidence.and_then(|it| it.setting).map(|setting| blamed_setting(shop.status, shop.commands, setting))}
         {fixes.each()}
@@ -141,21 +141,24 @@ fn find_label(kind: AnomalyKind) -> &'static str {
     }
 }
 
-/// Leads on to the other kinds of wrong rows, once this kind has none left.
-fn other_kinds(shop: Shop, kind: AnomalyKind) -> AnyView {
+/// Leads on to the other kinds of wrong rows. A dialog about one row does so only once its own kind has none left.
+fn other_kinds(shop: Shop, kind: AnomalyKind, is_about_all: bool) -> AnyView {
     let open = move || shop.measurements.damage.get().open;
+    let is_repaired = move || open().of(kind) == 0;
     let others = Memo::new(move |_| {
-        Vec::from_iter(
-            AnomalyKind::ALL.iter().copied().filter(|it| open().of(kind) == 0 && open().of(*it) > 0),
-        )
+        if !is_about_all && !is_repaired() {
+            return Vec::new();
+        }
+        Vec::from_iter(AnomalyKind::ALL.iter().copied().filter(|it| *it != kind && open().of(*it) > 0))
     });
+    let heading = move || text(move || if is_repaired() { "Still wrong:" } else { "Also wrong:" });
     let link = move |other| {
         let label = text(move || cards::open_count(other, open().of(other)));
         view! { " "{Button::changing("why-other", label).class("link-button").on_press(move || open_kind(shop, other))} }
     };
     let line = move || {
         (!others.with(Vec::is_empty))
-            .then(|| view! { <p class="fault">"Still wrong:"{others.get().into_iter().map(link).each()}</p> })
+            .then(|| view! { <p class="fault">{heading()}{others.get().into_iter().map(link).each()}</p> })
     };
     piece(line).into_any()
 }
