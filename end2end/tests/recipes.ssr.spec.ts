@@ -18,6 +18,11 @@ test('every recipe shows its files as they are in the repository', async ({ lab,
       const path = new URL(`../../app/recipes/${await file.getAttribute('data-path')}`, import.meta.url);
       expect(await file.locator('pre').textContent()).toBe(readFileSync(path, 'utf8'));
     }
+    const java = readFileSync(new URL(`../../app${address}/Handler.java`, import.meta.url), 'utf8');
+    const libraries = [...java.matchAll(/^import (?!static java\.|javax?\.|recipes\.)(.+);$/gm)].map((found) => found[1]);
+    const hasGson = ['idempotency-keys', 'inbox', 'outbox'].some((name) => address!.endsWith(`/${name}`));
+    expect(libraries).toEqual(hasGson ? ['com.google.gson.Gson'] : []);
+    await expect(lab.at('recipe-dependencies')).toHaveText([/pg/, /psycopg/, hasGson ? /:postgresql and .*:gson\.$/ : /:postgresql\.$/, /pgx/]);
     await expect(page.locator('[data-copy]:visible')).toHaveCount(0);
   }
 });

@@ -31,6 +31,10 @@ const PITFALLS: &str = "Pitfalls";
 const IN_PRODUCTION: &str = "Run it in production";
 /// The heading of the schema and the statements.
 const SQL: &str = "Schema and SQL";
+/// The libraries of the handlers in TypeScript, Python and Go. Those for Java depend on the recipe.
+const TYPESCRIPT_DEPENDENCIES: &str = "Dependencies: `pg` and `@types/pg`.";
+const PYTHON_DEPENDENCIES: &str = "Dependency: `psycopg` 3.";
+const GO_DEPENDENCIES: &str = "Dependency: `github.com/jackc/pgx/v5`.";
 /// The note below the Python heading.
 const AUTOCOMMIT: &str = "Connect with `autocommit=True`. Otherwise an earlier statement opens a transaction, and \
     `conn.transaction()` then only sets a savepoint and commits nothing. Do not catch a statement's error inside \
@@ -258,23 +262,28 @@ fn ways_to_try(recipe: &Recipe, catalog: &Catalog) -> Vec<AnyView> {
 fn files(&Recipe { name, files, .. }: &Recipe) -> Vec<Vec<AnyView>> {
     let own = |file_name: &str, text, syntax| file(format!("{name}/{file_name}"), text, syntax);
     let note = |text: &'static str| view! { <p class="quiet">{with_code(text)}</p> }.into_any();
-    let mut typescript = vec![own("handler.ts", files.typescript, &TYPESCRIPT)];
+    let needs = |text: &'static str| {
+        view! { <p class="quiet" data-testid="recipe-dependencies">{with_code(text)}</p> }.into_any()
+    };
+    let mut typescript =
+        vec![needs(TYPESCRIPT_DEPENDENCIES), own("handler.ts", files.typescript, &TYPESCRIPT)];
     if files.typescript.contains("../transaction.js") {
         typescript.push(file("transaction.ts".to_owned(), TRANSACTION, &TYPESCRIPT));
     }
     typescript.push(file("pool.ts".to_owned(), POOL, &TYPESCRIPT));
     let sql =
         vec![own("schema.sql", files.schema, &lexer::SQL), own("queries.sql", files.queries, &lexer::SQL)];
-    let mut sections =
-        vec![sql, typescript, vec![note(AUTOCOMMIT), own("handler.py", files.python, &PYTHON)]];
+    let python = vec![needs(PYTHON_DEPENDENCIES), note(AUTOCOMMIT), own("handler.py", files.python, &PYTHON)];
+    let mut sections = vec![sql, typescript, python];
     if let Some(ports) = Ports::of(name) {
         sections.push(vec![
+            needs(ports.java_dependencies()),
             note(JAVA_NOTE),
             own("Handler.java", ports.java, &JAVA),
             spring_traps(ports.spring_traps),
             file("Database.java".to_owned(), DATABASE, &JAVA),
         ]);
-        sections.push(vec![note(GO_NOTE), own("handler.go", ports.go, &GO)]);
+        sections.push(vec![needs(GO_DEPENDENCIES), note(GO_NOTE), own("handler.go", ports.go, &GO)]);
     }
     sections
 }

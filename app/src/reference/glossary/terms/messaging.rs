@@ -17,7 +17,7 @@ pub(super) const TERMS: &[Term] = &[
         .also(&["ack", "nack", "offset commit (Kafka)", "basic.ack (RabbitMQ)", "DeleteMessage (SQS)"])
         .taught("once-more", &[]),
     term("Visibility timeout", "How long a consumer may hold a message without acknowledging it. After that, another consumer can get it while the first still works.")
-        .also(&["ack timeout", "ack wait (NATS)", "max.poll.interval.ms (Kafka)", "consumer_timeout (RabbitMQ)", "VisibilityTimeout (SQS)"])
+        .also(&["ack timeout", "ack wait (NATS)", "max.poll.interval.ms (Kafka)", "consumer_timeout (RabbitMQ quorum queues)", "VisibilityTimeout (SQS)"])
         .taught("ack-timeout", &["payments/heartbeat"]),
     term("Heartbeat", "A consumer's signal that it is still working on a message. It restarts the visibility timeout. A paused process sends none.")
         .also(&["ChangeMessageVisibility (SQS)", "in-progress ack (NATS)", "heartbeat() (KafkaJS)"])

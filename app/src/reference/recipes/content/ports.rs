@@ -17,6 +17,15 @@ impl Ports {
     pub(crate) fn of(recipe: &str) -> Option<&'static Self> {
         PORTS.iter().find(|ports| ports.recipe == recipe)
     }
+
+    /// Names the libraries that the Java handler needs.
+    pub(crate) fn java_dependencies(&self) -> &'static str {
+        if self.java.lines().any(|line| line.starts_with("import com.google.gson.")) {
+            "Dependencies: `org.postgresql:postgresql` and `com.google.code.gson:gson`."
+        } else {
+            "Dependency: `org.postgresql:postgresql`."
+        }
+    }
 }
 
 macro_rules! ports {
@@ -38,7 +47,8 @@ const EARLY_ACK: &str = "Spring commits after the method returns, so even its la
     Acknowledge in the caller, or leave it to the listener container.";
 const SKIPPED_RECORD: &str = "By default, Spring's Kafka container tries a record ten times without a pause, and then logs and skips it. A \
     short outage of the database loses messages. Give it a `DefaultErrorHandler` with a back-off that outlasts \
-    an outage, and a `DeadLetterPublishingRecoverer`.";
+    an outage, and a `DeadLetterPublishingRecoverer`. Keep each wait below `max.poll.interval.ms`, because the \
+    consumer sleeps without polling.";
 
 const PORTS: &[Ports] = &[
     ports!(

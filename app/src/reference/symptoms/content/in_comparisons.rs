@@ -45,8 +45,9 @@ pub(super) const SYMPTOMS: &[(&str, SqlSymptom)] = &[
             cause: "The tries follow each other so quickly that all of them fall within the outage. The consumer \
                 then takes a healthy message for a poison message.",
             fix: "Let the waits between the tries add up to more than the outage, or pause the consumer until the \
-                dependency is back. Its partition waits as long. Then redrive the dead letters, behind an inbox and \
-                a version check.",
+                dependency is back. Its partition waits as long. Spring Kafka sleeps without polling by default, so \
+                keep each wait below `max.poll.interval.ms`. Then redrive the dead letters, behind an inbox and a \
+                version check.",
             ..BLANK
         },
     ),

@@ -125,6 +125,7 @@ const DUPLICATES: &[Symptom] = &[
         fix: "Extend the timeout with a heartbeat while the job runs; in KafkaJS, call `heartbeat()` within \
             `sessionTimeout`. Kafka's Java client, librdkafka and RabbitMQ cannot extend it: raise \
             `max.poll.interval.ms` or `consumer_timeout`, and fetch fewer messages at once. \
+            From RabbitMQ 4.3, only quorum queues have this timeout. \
             Keep the handler idempotent too, because a paused process sends no heartbeats.",
         run: "scenario=payments&strategy=none&effect=provider-call&consumers=2&\
             late-answer=consumer-1/call#1&choices=publisher/publish#1,consumer-1/receive#1",

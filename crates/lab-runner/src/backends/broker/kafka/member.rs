@@ -1,7 +1,7 @@
 //! Runs one member of a shop's consumer group: polls a record, waits until the shop has handled it, and commits.
 //!
 //! As in any poll loop, a member does not poll while its record is being handled, so a long stall costs it its partitions.
-//! Between two tries of a record it polls with its partitions paused, as Spring Kafka does.
+//! Between two tries of a record it polls with its partitions paused, so that a long wait causes no rebalance.
 //! Members are static (`group.instance.id`): such a member closes without leaving, which is how a crash looks to Kafka.
 
 use std::collections::BTreeMap;
