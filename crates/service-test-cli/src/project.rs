@@ -11,6 +11,8 @@ const UVICORN: &str = "uvicorn main:app --port {{port}}";
 const FLASK: &str = "flask run --no-reload --port {{port}}";
 const NPM: &str = "npm start";
 const GO: &str = "go run .";
+/// Prisma 8 has a contract in place of the schema, and another command.
+const PRISMA_8: &str = "npx prisma db migrate";
 const GRADLE: &str = "SERVER_PORT={{port}} java -jar build/libs/app.jar";
 
 /// A file that marks a project, and the command that starts such a project. A web framework's project often has a
@@ -32,12 +34,16 @@ const KINDS: [(&str, &str); 13] = [
 ];
 
 /// A file that marks a migration tool, and its command.
-const MIGRATIONS: [(&str, &str); 7] = [
+const MIGRATIONS: [(&str, &str); 11] = [
     ("manage.py", "python3 manage.py migrate"),
     ("bin/rails", "bin/rails db:migrate"),
     ("artisan", "php artisan migrate"),
     ("mix.exs", "mix ecto.migrate"),
     ("alembic.ini", "alembic upgrade head"),
+    ("prisma/contract.prisma", PRISMA_8),
+    ("prisma/contract.ts", PRISMA_8),
+    ("src/prisma/contract.prisma", PRISMA_8),
+    ("src/prisma/contract.ts", PRISMA_8),
     ("prisma/schema.prisma", "npx prisma migrate deploy"),
     ("drizzle.config.ts", "npx drizzle-kit migrate"),
 ];
@@ -134,6 +140,30 @@ impl Project {
         match self.levels {
             0 => command.to_owned(),
             levels => format!("cd {} && {command}", vec![".."; levels].join("/")),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn each_version_of_prisma_gets_its_own_command() {
+        for (file, expected) in [
+            ("prisma/schema.prisma", "npx prisma migrate deploy"),
+            ("prisma/contract.prisma", "npx prisma db migrate"),
+            ("src/prisma/contract.prisma", "npx prisma db migrate"),
+        ] {
+            let folder = tempfile::tempdir().expect("a folder");
+            let path = folder.path().join(file);
+            fs::create_dir_all(folder_of(&path)).expect("its folders");
+            fs::write(path, "").expect("the file");
+            fs::write(folder.path().join("package.json"), "{}").expect("a manifest");
+            let project = Project::of(&folder.path().join("test.toml")).expect("a project");
+            assert_eq!(project.migrate_command().as_deref(), Some(expected), "{file}");
         }
     }
 }
