@@ -278,6 +278,61 @@ test('a reload keeps the receipt, until the desk runs the stop again', async ({ 
   await expect(phone.getByTestId('receipt')).toContainText('may have been placed');
 });
 
+test('going back onto a finished sale shows its result', async ({ openClass }) => {
+  test.slow();
+  const { desk, phone, projector } = await openClass('short');
+  await jump(desk, 2);
+  await step(desk, /Start countdown/);
+  await step(desk, /simulated buyers/);
+  await expect(projector.locator('.is-oversold')).toBeVisible();
+  await step(desk, /Next stop/);
+  await expectReady(desk, 3);
+  await desk.getByTestId('room-back').click();
+  await expectReady(desk, 2);
+  for (const screen of [projector, phone]) await expect(screen.locator('.is-oversold')).toContainText('Simulated');
+  await desk.getByTestId('room-again').click();
+  await expect(projector.getByTestId('sale')).toHaveAttribute('data-state', 'ready');
+});
+
+test("the browser's Back leaves the projector at the stop of the desk and the phones", async ({ openClass }) => {
+  const stops = [
+    { title: 'Syntax', link: '/room/syntax' },
+    { title: 'Coffee', link: '/room/break' },
+    { title: 'End', link: '/room/ending' },
+  ];
+  const { desk, phone, projector } = await openClass(talkOf(...stops));
+  for (const stop of [1, 2]) await jump(desk, stop);
+  expect(await projector.evaluate(() => history.length)).toBe(1);
+  // Unlike a press on the desk, this key adds to the window's history.
+  await projector.keyboard.press('n');
+  await expectReady(desk, 3);
+  const returned = projector.waitForRequest('**/talk/shown');
+  await projector.evaluate(() => history.back());
+  await returned;
+  for (const screen of [projector, phone]) await expect(screen.getByRole('heading', { level: 1 })).toHaveText('End');
+  await expect(projector.getByTestId('talk-position')).toHaveText('Stop 3 of 3');
+  await expect(desk.locator('.stops [aria-current] span')).toHaveText('3');
+});
+
+test('a following screen shows a scene before its first step, and a comparison while it is measured', async ({ openClass }) => {
+  test.slow();
+  const scene = { title: 'Scene', link: '/dashboard?scene=dual-write&present=1' };
+  const storm = { title: 'Storm', link: '/dashboard?compare=storm&orders_per_s=0&present=1' };
+  const { desk, phone: mirror, projector, server } = await openClass(talkOf(scene, storm));
+  await mirror.setViewportSize(PROJECTORS[1]!);
+  await mirror.goto(`${server.url}/follow`);
+  await jump(desk, 1);
+  await expect(mirror.getByTestId('dashboard')).toHaveAttribute('data-scene', 'dual-write');
+  await expect(mirror.getByTestId('dashboard')).toHaveAttribute('data-play', 'ready');
+
+  await jump(desk, 2);
+  await expect(mirror.getByTestId('comparison-measure')).toBeDisabled();
+  await step(desk, /Measure/);
+  await expect(mirror.getByTestId('comparison-conclusion')).toContainText('Measuring');
+  await expect(projector.getByTestId('comparison')).toHaveAttribute('data-finished', 'true', { timeout: 120_000 });
+  await expect(mirror.getByTestId('comparison-conclusion')).toHaveText((await projector.getByTestId('comparison-conclusion').textContent())!);
+});
+
 test('a finished vote stays, until the desk runs its stop again', async ({ openClass }) => {
   const { desk, phone, projector } = await openClass('workshop');
   await jump(desk, 8);

@@ -456,8 +456,8 @@ async function jumpThrough(browser: Browser, kinds: string[]): Promise<void> {
     const { desk, projector } = room;
     await room.isListening();
     await Promise.all([projector.waitForEvent('load'), desk.goto(`/talk/${KINDS.indexOf(kind) + 1}?desk`)]);
-    if (kind === 'vote' && isReturn) {
-      await expect(projector.locator('.came-out')).toBeVisible();
+    if (['vote', 'sale'].includes(kind) && isReturn) {
+      await expect(kind === 'vote' ? projector.locator('.came-out') : projector.locator('[data-phase=live]')).toBeVisible();
       await room.isListening();
       await Promise.all([projector.waitForEvent('load'), desk.getByTestId('room-again').click()]);
     }

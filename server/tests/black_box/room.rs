@@ -1,11 +1,13 @@
 //! Tests the room: who has joined, what the teacher asks of the guests, and what each side may see.
 
+mod talk;
+
 use futures::StreamExt;
 use model::spec::catalog::Catalog;
 use model::spec::query::workbench_address;
 use model::spec::{Pace, Spec};
 use serde_json::{Value, json};
-use server::class::Class;
+use server::class::ClassOptions;
 use server::class::talk::Talk;
 use server::http::share::{Share, TEACHER};
 use tokio::net::TcpStream;
@@ -19,7 +21,7 @@ const EXERCISE: &str = "/exercises/lost-update";
 const RIGHT_FIX: &str = "update account set balance = balance + :amount where id = :account;";
 const WRONG_FIX: &str = "update account set balance = :amount where id = :account and '<b>' = '<b>';";
 
-/// A shared server with the built-in workshop. A client is the value of its `Cookie` header.
+/// A shared server with a talk, by default the built-in workshop. A client is the value of its `Cookie` header.
 struct Workshop {
     server: Server,
     code: String,
@@ -28,10 +30,14 @@ struct Workshop {
 
 impl Workshop {
     async fn open() -> Self {
+        Self::with(Talk::read("workshop".as_ref()).unwrap()).await
+    }
+
+    async fn with(talk: Talk) -> Self {
         let share = Share::new(Vec::new());
         let code = share.code().to_owned();
         let teacher = format!("{TEACHER}={}", share.teacher_path().rsplit('/').next().unwrap());
-        let class = Class { share: Some(share), talk: Some(Talk::read("workshop".as_ref()).unwrap()) };
+        let class = ClassOptions { share: Some(share), talk: Some(talk) };
         Self { server: Server::of_class(class).await, code, teacher }
     }
 

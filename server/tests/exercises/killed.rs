@@ -126,7 +126,7 @@ async fn finished_vote_and_the_clock_stay_until_the_teacher_starts_them_again() 
 }
 
 #[tokio::test]
-async fn last_five_classes_are_kept_without_their_credentials() {
+async fn ended_classes_are_kept_without_their_credentials() {
     let data = Folder::new();
     let own = data.file("class-notes.json", "{}");
     let (mut secrets, mut printed) = (vec![format!("{:012x}", 1)], String::new());
@@ -141,7 +141,7 @@ async fn last_five_classes_are_kept_without_their_credentials() {
     }
     let mut kept = Vec::from_iter(fs::read_dir(&data.0).unwrap().map(|entry| entry.unwrap().path()));
     kept.retain(|path| path.file_name().unwrap().to_str().unwrap().starts_with("class-2"));
-    assert!(kept.len() == 5 && own.exists(), "{kept:?}");
+    assert!(kept.len() == 6 && own.exists(), "{kept:?}");
     assert!(kept.iter().any(|path| printed.contains(path.to_str().unwrap())), "{printed}");
     for path in kept {
         let text = fs::read_to_string(&path).unwrap();
