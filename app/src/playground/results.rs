@@ -106,6 +106,9 @@ pub fn of_report(shown: &Shown) -> Banner {
     let Report { runs, server, broken_runs, verdict, .. } = report;
     let error = report.error_example.as_ref().map(|example| can_fail(&example.headline()));
     let (kind, title, summary) = match (verdict, &report.unfinished) {
+        (Verdict::Broken, _) if shown.ends_in_crash() => {
+            ("broken", "Broken by a crash", broken(*broken_runs, *runs, server))
+        }
         // The search prefers a serial counterexample. One without choices ran without the scheduler.
         (Verdict::Broken, _) if !report.choices.is_empty() && is_serial(&report.counterexample) => {
             ("broken", "Broken in a serial order", broken(*broken_runs, *runs, server))

@@ -1,9 +1,9 @@
 //! One interleaving on screen, from a search or from manual mode.
 
 use check_report::exercise::CRASH;
-use check_report::{Cause, Explanation, Interleaving, Played, Report, Table, Verdict};
+use check_report::{Cause, CauseKind, Explanation, Interleaving, Played, Report, Table, Verdict};
 
-use crate::pictures::step_view::{self, Rows, Trace};
+use crate::pictures::step_view::{self, Line, Rows, Trace};
 
 pub struct Shown {
     pub database: String,
@@ -29,6 +29,11 @@ impl Shown {
         self.explanation.cause.as_ref()
     }
 
+    /// Whether the last step is a simulated crash, which has left work half done.
+    pub fn ends_in_crash(&self) -> bool {
+        self.cause().is_some_and(|cause| cause.kind == Some(CauseKind::CrashBetweenCommits))
+    }
+
     /// The result of manual mode. If `previous` is one step shorter, the rows show what the last step changed.
     pub fn following(played: Played, previous: Option<&Self>) -> Self {
         let earlier = played.interleaving.choices.split_last().map(|(_, earlier)| earlier);
@@ -44,6 +49,10 @@ impl Shown {
         let mut trace = Trace::of(&columns, steps, self.cause());
         for line in trace.lines.iter_mut().filter(|line| line.lane.is_none()) {
             line.tag = line.step.map(|index| in_session(&steps[index].session));
+        }
+        if self.ends_in_crash() && count == self.interleaving.steps.len() {
+            trace.lines.retain(|line| line.step != Some(count - 1));
+            trace.lines.push(Line::crash(count));
         }
         trace
     }

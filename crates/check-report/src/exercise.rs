@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Database, Report, Step};
 
-/// The name of the fixed session that simulates a crash, and of the table in which it notes what is committed.
+/// The name of the session that simulates a crash, and of the table in which it notes what is committed.
 pub const CRASH: &str = "crash";
 
 /// Whether a step of an exercise belongs to its simulated crash.

@@ -12,7 +12,12 @@ use text::{clip, one_line};
 
 /// A value of a result, short and on one line.
 pub fn value(cell: Option<&str>) -> String {
-    cell.map_or("NULL".into(), |text| clip(&one_line(text)))
+    cell.map_or("NULL".into(), |text| clip(&one_line(&visible(text))))
+}
+
+/// A text as it is, or in quotes if it is empty or has only white space.
+pub fn visible(text: &str) -> String {
+    if text.trim().is_empty() { format!("'{}'", text.escape_debug()) } else { text.to_owned() }
 }
 
 /// A row as `column = value` pairs.

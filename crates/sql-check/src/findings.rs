@@ -2,6 +2,7 @@
 
 mod activity;
 mod cause;
+mod crash;
 mod errors;
 mod judge;
 mod lock_order;
@@ -125,6 +126,17 @@ impl Findings {
                 .iter()
                 .any(|invariant| [ERROR_INVARIANT, DEADLOCK_INVARIANT].contains(&&*invariant.name))
             || invariants.any(|(invariant, has_been_true)| *has_been_true && !invariant.holds())
+    }
+
+    /// Replaces the counterexample with a serial order that breaks too, because it then needs no race. The search may have
+    /// run only an equivalent of that order, in which the sessions overlap.
+    async fn prefer_serial_order(&mut self, harness: &mut Harness<'_>) {
+        let Some(shortest) = &self.shortest else { return };
+        let broken = self.judge.broken_serial_orders(harness, shortest).await;
+        let proofs = broken.into_iter().filter(|judged| self.proves(&judged.ending));
+        if let Some(serial) = proofs.min_by_key(|judged| judged.run.length()) {
+            self.shortest = Some(serial);
+        }
     }
 
     pub(crate) fn reason_to_stop(&self, options: &Options) -> Option<String> {

@@ -55,7 +55,7 @@ mod worker;
 pub use check_report::{
     Cause, CauseKind, Database, ERROR_INVARIANT, Ending, ErrorCount, ErrorExample, Explanation, Interleaving,
     InvariantResult, InvariantValue, Played, Progress, Report, SERIAL_INVARIANT, SerialOrders, Step,
-    StepError, Table, Unfinished, Verdict, is_folded, text,
+    StepError, Table, Unfinished, Verdict, is_folded, is_serial, text,
 };
 pub use failure::{Failure, ScriptError};
 pub use journal::{Journal, Replay};

@@ -222,9 +222,19 @@ impl Script {
     pub fn invariants(&self) -> Vec<String> {
         self.0.invariants.iter().map(|invariant| invariant.name.clone()).collect()
     }
+
+    /// Whether the invariant with this name reads the table in which a simulated crash notes what is committed.
+    pub fn is_about_crash(&self, invariant: &str) -> bool {
+        self.0.is_about_crash(invariant)
+    }
 }
 
 impl Parts {
+    pub(crate) fn is_about_crash(&self, name: &str) -> bool {
+        let mut named = self.invariants.iter().filter(|invariant| invariant.name == name);
+        named.any(|invariant| invariant.query.has(check_report::exercise::CRASH))
+    }
+
     fn new(format: Format, database: Database) -> Self {
         Self {
             text: String::new(),

@@ -120,9 +120,14 @@ begin;\nupdate t set n = n - 10 where id = 2;\nupdate t set n = n + 10 where id 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
 async fn a_deadlock_is_not_blamed_for_what_breaks_without_it() {
-    let checked = check(&format!("{DEADLOCK}\n-- @invariant untouched\nselect sum(n) = 0 from t")).await;
-    assert!(checked.report.counterexample.iter().any(|step| step.error.is_some()));
-    assert_eq!(checked.report.explanation.unwrap().cause, None);
+    let sessions = format!("{DEADLOCK}\n-- @invariant untouched\nselect sum(n) = 0 from t");
+    let report = check(&sessions).await.report;
+    assert!(sql_check::is_serial(&report.counterexample), "{report:#?}");
+    let script = Script::parse(&format!("{SETUP}{sessions}"), None).unwrap();
+    let deadlocked =
+        sql_check::play(&script, &options(), &report.error_example.unwrap().choices).await.unwrap();
+    assert!(deadlocked.interleaving.steps.iter().any(|step| step.error.is_some()));
+    assert_eq!((deadlocked.verdict, deadlocked.explanation.unwrap().cause), (Some(Verdict::Broken), None));
 }
 
 #[tokio::test]
@@ -292,4 +297,74 @@ async fn an_unfinished_search_claims_only_the_preemptions_that_it_covered() {
     }
     // Three values need five slices, of which the last two end by themselves.
     assert!(matches!(most, Some(1..=3)), "{most:?}");
+}
+
+/// Checks sessions on SQLite, without the URL of a server.
+async fn on_sqlite(sessions: &str) -> sql_check::Report {
+    let options = Options { statement_timeout: Duration::from_secs(30), ..Options::default() };
+    check_text(&format!("{SETUP}{sessions}"), &options, 1, false).await.report
+}
+
+#[tokio::test]
+async fn transactions_that_break_in_every_order_are_shown_one_after_the_other() {
+    let sessions = "-- @session a x2\nbegin;\ninsert into log values (1);\ncommit;
+-- @invariant once\nselect count(*) <= 1 from log";
+    let report = on_sqlite(sessions).await;
+    assert_eq!(report.verdict, Verdict::Broken);
+    assert!(sql_check::is_serial(&report.counterexample), "{report:#?}");
+}
+
+#[tokio::test]
+async fn a_serial_run_has_its_order_as_the_cause_and_no_race() {
+    let writes = "update t set n = 2 where id = 1 and n = 1;";
+    let reads = "select n from t where id = 1 \\gset\n\\if :n = 1\nupdate t set n = 2 where id = 1;\n\\endif";
+    for (second, effect) in [(writes, "its update matched no row"), (reads, "it acted on `n = 0`")] {
+        let sessions = format!(
+            "-- @session first\nupdate t set n = 1 where id = 1;\n-- @session second\n{second}
+-- @invariant newest\nselect n = 2 from t where id = 1"
+        );
+        let cause = on_sqlite(&sessions).await.explanation.unwrap().cause.unwrap();
+        let sentence = format!("second came too early: {effect}, and it had ended before first began.");
+        assert_eq!((cause.sentence, cause.kind), (sentence, None));
+    }
+}
+
+/// A service that counts in `t` and then writes `logs` rows, with a crash at any moment.
+fn with_crash(logs: usize) -> String {
+    format!(
+        "create table crash (counted int, logged int);
+-- @session service\nupdate t set n = 1 where id = 1;\ninsert into log select 1 from t limit {logs};
+-- @session crash\ninsert into crash select (select sum(n) from t), (select count(*) from log);
+-- @invariant whole\nselect not exists (select counted, logged from crash where counted <> logged);
+-- @invariant once\nselect count(*) <= 1 from log"
+    )
+}
+
+#[tokio::test]
+async fn a_crash_ends_the_counterexample_with_the_committed_rows() {
+    let report = on_sqlite(&with_crash(1)).await;
+    let steps: Vec<&str> = report.counterexample.iter().map(|step| &step.sql[..6]).collect();
+    assert_eq!(steps, ["update", "commit", "insert"]);
+    assert_eq!(report.counterexample[2].session, "crash");
+    let cause = report.explanation.unwrap().cause.unwrap();
+    assert_eq!(cause.sentence, "The crash stopped service before its write to `log` was committed.");
+    let tables = report.ending.unwrap().tables;
+    let sizes: Vec<_> = tables.iter().map(|table| (table.name.as_str(), table.rows.len())).collect();
+    assert_eq!(sizes, [("log", 0), ("t", 2)]);
+}
+
+#[tokio::test]
+async fn a_crash_is_not_blamed_for_a_run_that_is_wrong_without_it() {
+    assert_eq!(on_sqlite(&with_crash(2)).await.broken_invariants, ["once"]);
+}
+
+#[tokio::test]
+async fn an_empty_text_is_shown_in_quotes() {
+    let sessions = "create table note (body text);\ninsert into note values ('');
+-- @session editor\nupdate note set body = 'new';
+-- @session job\nselect body from note \\gset\nupdate note set body = :body;
+-- @invariant kept\nselect body = 'new' from note";
+    let explanation = on_sqlite(sessions).await.explanation.unwrap();
+    assert_eq!(explanation.value_of("kept"), Some("`body` is '', expected new"));
+    assert!(explanation.cause.unwrap().sentence.starts_with("job acted on `body = ''`"));
 }

@@ -2,9 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use check_report::exercise::{Grade, is_crash};
+use check_report::exercise::Grade;
 use sql_check::{
-    Cause, Database, Failure, Options, Played, Pool, Report, Script, ScriptError, Step, Verdict,
+    Cause, CauseKind, Database, Failure, Options, Played, Pool, Report, Script, ScriptError, Step, Verdict,
 };
 
 use super::compose::{Composed, Draws};
@@ -75,9 +75,6 @@ impl Exercise {
             let mut report = check(&composed, &options, pool).await?;
             let covered = self.accept_within_bound(&mut report);
             preemptions_covered = preemptions_covered.into_iter().chain(covered).min();
-            if report.counterexample.iter().any(is_crash) {
-                self.cut_counterexample(&mut report, &composed.parse()?, pool, &options).await?;
-            }
             if let Some(experiment) = redelivery::experiment(state, &report)
                 && let Some(explanation) = report.explanation.as_mut().filter(|it| it.cause.is_none())
             {
@@ -298,9 +295,10 @@ async fn check(composed: &Composed, options: &Options, pool: &Pool) -> Result<Re
     composed.relocate_steps(&mut report.counterexample);
     let busy_cause = busy_cause(&report);
     if let Some(explanation) = &mut report.explanation {
-        // A session that only watches for a half-done write is not its cause.
+        // A session that only watches for a half-done write is not its cause, unless it stands for a crash.
         let is_fixed = |index: &usize| report.counterexample.get(*index).is_none_or(|step| step.line == 0);
-        explanation.cause.take_if(|cause| cause.steps.iter().any(is_fixed));
+        let is_crash = |cause: &Cause| cause.kind == Some(CauseKind::CrashBetweenCommits);
+        explanation.cause.take_if(|cause| !is_crash(cause) && cause.steps.iter().any(is_fixed));
         explanation.cause = busy_cause.or(explanation.cause.take());
     }
     if let Some(example) = &mut report.error_example {

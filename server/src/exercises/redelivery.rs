@@ -27,10 +27,11 @@ pub(super) fn experiment(state: &StartingState, report: &Report) -> Option<Exper
     if turns.len() != copies.len() {
         return None;
     }
+    let (last, others) = turns.split_last()?;
     // Copies can also be equal requests that all count, such as two purchases, so the sentence names no delivery.
     let sentence = format!(
-        "{} each handled an equal request, one after the other. With only one of them, no invariant breaks here.",
-        turns.join(" and ")
+        "{} and {last} each handled an equal request, one after the other. With only one of them, no invariant breaks here.",
+        others.join(", ")
     );
     let mut state = state.clone();
     state.requests[index].copies = 1;

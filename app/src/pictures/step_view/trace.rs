@@ -5,7 +5,7 @@
 //! - On request, repeated attempts and sessions that have no part in the cause are folded.
 
 use check_report::exercise::{CRASH, is_crash};
-use check_report::text::clip_to;
+use check_report::text::{clip_to, visible};
 use check_report::{Cause, Step, is_folded};
 
 use crate::pictures::step_view;
@@ -97,6 +97,17 @@ pub enum State {
 }
 
 impl Line {
+    /// The simulated crash that ends a run of this many steps.
+    pub fn crash(steps: usize) -> Self {
+        Self {
+            number: steps.to_string(),
+            kind: Kind::Fault,
+            sentence: Some("The service crashes. Only what is committed remains.".to_owned()),
+            is_latest: true,
+            ..Self::default()
+        }
+    }
+
     /// Replaces its statements with one text.
     pub fn set_text(&mut self, text: String) {
         self.code = vec![vec![("", text)]];
@@ -124,13 +135,7 @@ impl Trace {
         let mut trace = Self::of(&lanes, steps, cause);
         trace.lines.retain(|line| !line.step.is_some_and(|index| is_crash(&steps[index])));
         if steps.last().is_some_and(|last| is_crash(last) && !last.implicit) {
-            trace.lines.push(Line {
-                number: steps.len().to_string(),
-                kind: Kind::Fault,
-                sentence: Some("The service crashes. Only what is committed remains.".to_owned()),
-                is_latest: true,
-                ..Line::default()
-            });
+            trace.lines.push(Line::crash(steps.len()));
         }
         trace
     }
@@ -282,7 +287,7 @@ pub(crate) fn outcome(step: &Step, has_resumed: bool) -> (State, Vec<String>) {
 
 /// A value of a result, shortened.
 pub(super) fn value(cell: Option<&str>) -> String {
-    clip_to(cell.unwrap_or("NULL"), VALUE_CHARACTERS_MAX)
+    clip_to(&cell.map_or("NULL".to_owned(), visible), VALUE_CHARACTERS_MAX)
 }
 
 /// The number of a step, or the numbers of a statement and its commit.

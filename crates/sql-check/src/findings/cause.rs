@@ -120,7 +120,7 @@ pub(super) fn suspects(harness: &Harness<'_>, run: &Finished) -> Vec<Suspect> {
 }
 
 /// Each step that may have changed rows, with the step that committed it.
-fn committed_writes(
+pub(super) fn committed_writes(
     harness: &Harness<'_>,
     run: &Finished,
     statements: &[Option<&Statement>],
@@ -214,9 +214,14 @@ impl Suspect {
         let mut steps = [writes, vec![self.read, self.commit]].concat();
         if statement.kind == Kind::Write {
             let subject = format!("{reader}'s {}", noun(statement));
-            let cause = match has_waited {
-                true => Cause::stale_snapshot(&subject, &change, steps),
-                false => Cause::unseen_write(&subject, &change, steps).with_kind(CauseKind::CheckThenAct),
+            let cause = if has_waited {
+                Cause::stale_snapshot(&subject, &change, steps)
+            } else if self.overlaps(run) {
+                Cause::unseen_write(&subject, &change, steps).with_kind(CauseKind::CheckThenAct)
+            } else if stale.row_count == Some(0) {
+                self.too_early(run, &format!("its {} matched no row", noun(statement)), steps)
+            } else {
+                self.too_early(run, &format!("its {} missed {change}", noun(statement)), steps)
             };
             return (differs || self.is_direct && statement.has("select")).then_some(cause);
         }
@@ -242,12 +247,33 @@ impl Suspect {
         steps.extend(dependent.min_by_key(|action| is_bystander(harness, &run.steps[**action])));
         acts_otherwise.then(|| match has_waited {
             true => Cause::stale_snapshot(&format!("{reader}'s read of {seen}"), &change, steps),
+            false if !self.overlaps(run) => self.too_early(run, &format!("it acted on {seen}"), steps),
             false => {
                 let mut cause = Cause::stale_read(reader, &seen, &change, steps);
                 cause.kind = self.kind(harness, run, &actions);
                 cause
             }
         })
+    }
+
+    /// Whether the writer began before the reader had ended. Otherwise the two did not race.
+    fn overlaps(self, run: &Finished) -> bool {
+        let writer_begins = (0..self.write).find(|step| run.mover(*step) == run.mover(self.write));
+        let is_reader_running = |step: usize| {
+            let ends = run.steps[step].resumed_after.unwrap_or(step);
+            run.mover(step) == run.mover(self.read) && ends >= writer_begins.unwrap_or(self.write)
+        };
+        (0..run.steps.len()).any(is_reader_running)
+    }
+
+    /// The cause if only the order of the two sessions is wrong. `effect` says what happened to the reader.
+    fn too_early(self, run: &Finished, effect: &str, steps: Vec<usize>) -> Cause {
+        let reader = &run.steps[self.read].session;
+        let writer = &run.steps[self.write].session;
+        Cause::new(
+            format!("{reader} came too early: {effect}, and it had ended before {writer} began."),
+            steps,
+        )
     }
 
     /// The writes that the read may have missed: those of the transaction to the same table. The experiment moves them
@@ -284,6 +310,8 @@ impl Suspect {
         let found_nothing = run.steps[self.read].rows.is_empty();
         let has_failed = run.steps[action].error.is_some();
         Some(match verb(action) {
+            // A write that matched no row has replaced nothing, and has inserted nothing.
+            _ if run.steps[action].row_count == Some(0) => CauseKind::CheckThenAct,
             Some("update") if overwrites(harness, &run.steps[action], &run.steps[self.write]) => {
                 CauseKind::LostUpdate
             }

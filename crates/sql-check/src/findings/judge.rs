@@ -4,10 +4,11 @@ use text::one_line;
 
 use super::activity::target;
 use super::cause::{self, Suspect};
-use super::errors::SerialErrors;
+use super::crash;
+use super::errors::{SerialErrors, run_sessions};
 use super::observed::{Finished, Observed, Uncaught, Wanted, statement_of};
 use crate::harness::{Harness, glance, shorten};
-use crate::serial::Serial;
+use crate::serial::{Serial, next_permutation};
 use crate::syntax::statement::Kind;
 use crate::{
     Cause, ERROR_INVARIANT, Ending, Explanation, Failure, InvariantResult, InvariantValue, SerialOrders,
@@ -15,6 +16,8 @@ use crate::{
 };
 
 pub(crate) const DEADLOCK_INVARIANT: &str = "no transaction deadlocks";
+/// The serial orders that are tried in the place of a counterexample. These are all orders of three sessions.
+const SERIAL_TRIES_MAX: usize = 6;
 
 /// A run with its verdict.
 #[derive(Clone)]
@@ -116,6 +119,62 @@ impl Judge {
                 self.cause(harness, judged, |again| again.ending.verdict() == Verdict::Holds).await;
         }
         explanation
+    }
+
+    /// The serial orders that break, among those that are nearest to a counterexample. None are tried if it is
+    /// serial already, unless its crash has noted something, which another order may avoid.
+    pub(super) async fn broken_serial_orders(
+        &mut self,
+        harness: &mut Harness<'_>,
+        Judged { run, ending, .. }: &Judged,
+    ) -> Vec<Judged> {
+        let blames_crash = ending.broken().iter().any(|name| harness.script.is_about_crash(name));
+        if check_report::is_serial(&run.steps) && !blames_crash {
+            return Vec::new();
+        }
+        // Without invariants, the serial orders define what is right.
+        if self.serial.is_some() || run.choices.is_empty() {
+            return Vec::new();
+        }
+        let broken = self.try_serial_orders(harness, run).await;
+        self.has_failed = broken.is_err();
+        broken.unwrap_or_default()
+    }
+
+    /// Begins with the order in which the sessions of `run` ended.
+    async fn try_serial_orders(
+        &mut self,
+        harness: &mut Harness<'_>,
+        run: &Finished,
+    ) -> Result<Vec<Judged>, Failure> {
+        let mut by_ending: Vec<usize> = (0..harness.script.sessions.len()).collect();
+        by_ending.sort_by_key(|session| (0..run.choices.len()).rfind(|step| run.mover(*step) == *session));
+        let mut places: Vec<usize> = (0..by_ending.len()).collect();
+        let mut broken = Vec::new();
+        for _ in 0..SERIAL_TRIES_MAX {
+            let order: Vec<usize> = places.iter().map(|place| by_ending[*place]).collect();
+            let serial = run_sessions(harness, &order).await?;
+            let judged = self.judge_last(harness, serial).await?;
+            if judged.ending.verdict() == Verdict::Broken && check_report::is_serial(&judged.run.steps) {
+                broken.push(judged);
+            }
+            if !next_permutation(&mut places) {
+                break;
+            }
+        }
+        Ok(broken)
+    }
+
+    /// See [`crash::show`]. After a failed experiment the run stays as it is.
+    pub(super) async fn show_crash(
+        &mut self,
+        harness: &mut Harness<'_>,
+        judged: &mut Judged,
+        explanation: &mut Explanation,
+    ) {
+        if !self.has_failed {
+            self.has_failed = crash::show(harness, judged, explanation).await.is_err();
+        }
     }
 
     /// The cause of what is wrong with a run. `is_cured` tells whether that is gone in another run.

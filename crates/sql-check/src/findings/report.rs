@@ -13,6 +13,7 @@ impl Findings {
         harness: &mut Harness<'_>,
         preemptions_covered: Option<usize>,
     ) -> Checked {
+        self.prefer_serial_order(harness).await;
         self.add_doubts(harness.doubts());
         self.add_doubts(self.doubts_about_defaults(harness));
         let mut doubts: Vec<ScriptError> = self
@@ -27,9 +28,10 @@ impl Findings {
                 .extend(self.activity.doubts(harness).into_iter().map(|doubt| harness.script.locate(doubt)));
         }
         let ignored_columns = self.judge.serial.as_ref().map(|serial| serial.ignored_columns());
-        let (notes, journal, shortest) =
-            (self.notes(harness, &doubts), self.journal(harness), self.shortest.take());
-        let explanation = match &shortest {
+        let notes = self.notes(harness, &doubts);
+        let journal = self.journal(harness);
+        let mut shortest = self.shortest.take();
+        let mut explanation = match &shortest {
             Some(shortest) => Some(self.judge.explain(harness, shortest).await),
             None => None,
         };
@@ -45,6 +47,9 @@ impl Findings {
             }
             (_, None) => None,
         };
+        if let Some((shortest, explanation)) = shortest.as_mut().zip(explanation.as_mut()) {
+            self.judge.show_crash(harness, shortest, explanation).await;
+        }
         let first_doubt = doubts.first().map(|doubt| format!("of line {}: {}", doubt.line, doubt.message));
         let incomplete_reason = self.incomplete.clone().or(first_doubt);
         let verdict = match (&shortest, &incomplete_reason) {
