@@ -61,6 +61,7 @@ async fn wrong_fixes_fail(library: &Library, name: &str) {
     let can_hold = starter.report.broken_runs < starter.report.runs;
     assert_eq!(can_hold, name != WITHOUT_RACE);
     assert_verdict_is_in_words(&starter.report);
+    assert_serial_run_has_no_race("the starter", &starter.report);
     assert!(!starter.solved && starter.answers.is_empty());
     let played = library.get(name).unwrap().play(&starter.report.choices, &options()).await.unwrap();
     assert_eq!(played.verdict, Some(Verdict::Broken));
@@ -74,7 +75,22 @@ async fn wrong_fixes_fail(library: &Library, name: &str) {
         assert_eq!((grade.solved, grade.report.verdict), (false, Verdict::Broken), "{title}");
         assert!(!grade.report.counterexample.is_empty(), "{title}");
         assert_verdict_is_in_words(&grade.report);
+        assert_serial_run_has_no_race(title, &grade.report);
     }
+}
+
+/// Asserts that sessions which ran one after the other get their order or their repeat as the cause, or none.
+fn assert_serial_run_has_no_race(title: &str, report: &Report) {
+    let steps = &report.counterexample;
+    if !sql_check::is_serial(steps) || steps.last().is_some_and(is_crash) {
+        return;
+    }
+    let Some(cause) = report.explanation.as_ref().and_then(|explanation| explanation.cause.as_ref()) else {
+        return;
+    };
+    let is_about_order =
+        ["came too early", "one after the other"].iter().any(|words| cause.sentence.contains(words));
+    assert!(is_about_order && cause.kind.is_none(), "{title}: {cause:?}");
 }
 
 /// Asserts that each false invariant shows its values, under names instead of SQL expressions.
@@ -337,7 +353,7 @@ async fn transaction_that_reads_first_loses_the_update_on_sqlite_too() {
     let grade = grade(&Library::default(), "lost-update", sql).await.unwrap();
     let report = grade.report;
     assert!(grade.has_late_begin && report.counterexample.iter().all(|step| step.error.is_none()));
-    assert_eq!(report.broken_invariants, ["every deposit is in the balance"]);
+    assert_eq!(report.broken_invariants, ["each balance grows by exactly its deposits"]);
     assert_eq!(report.counterexample[0].line, 1);
 }
 
@@ -353,6 +369,38 @@ async fn crash_ends_the_counterexample_with_the_rows_that_were_committed() {
         [rows("orders"), rows("broker"), rows("crash"), rows("request")],
         [Some(1), Some(0), None, None]
     );
+}
+
+/// The check on SQLite of the wrong fix with this title.
+async fn wrong_fix(name: &str, title: &str) -> Report {
+    let fixes = sections(name, "wrong");
+    let (_, sql) = fixes.iter().find(|(known, _)| known == title).unwrap();
+    grade(&Library::default(), name, sql).await.unwrap().report
+}
+
+#[tokio::test]
+async fn event_that_goes_out_twice_is_not_blamed_on_a_crash() {
+    let report = wrong_fix("outbox", "Write to the outbox, and still publish").await;
+    assert_eq!(report.broken_invariants, ["each cancellation has one event, and there is no other"]);
+    let explanation = report.explanation.unwrap();
+    let found = explanation.value_of(&report.broken_invariants[0]);
+    assert_eq!(found, Some("it found `order_id = 1, events = 2, expected = 1`"));
+    assert_eq!(explanation.cause, None);
+}
+
+#[tokio::test]
+async fn early_event_that_matches_no_row_is_no_race() {
+    let report = wrong_fix("out-of-order", "Accept only the next version").await;
+    assert_eq!(
+        report.explanation.unwrap().cause.unwrap().sentence,
+        "shipped came too early: its update matched no row, and it had ended before paid began."
+    );
+}
+
+#[tokio::test]
+async fn refused_write_of_the_newest_holder_is_named_as_missing() {
+    let report = wrong_fix("fenced-write", "Accept only a higher token").await;
+    assert_eq!(report.broken_invariants, ["every write of the newest holder is stored"]);
 }
 
 #[tokio::test]
