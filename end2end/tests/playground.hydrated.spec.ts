@@ -266,3 +266,14 @@ test('FOR UPDATE on SQLite is explained', async ({ lab }) => {
   await find(lab, 'bad-script');
   await expect(lab.at('sql-error')).toContainText('SQLite has no FOR UPDATE');
 });
+
+test("a scene's script names what broke it, and ends at its crash", async ({ lab }) => {
+  const headline = lab.at('sql-verdict').getByRole('heading');
+  await open(lab, '/sql?example=scene-late-event');
+  await expect(headline).toHaveText('Broken in a serial order: status = paid, expected = shipped');
+  await open(lab, '/sql?example=scene-dual-write');
+  await expect(headline).toHaveText('Broken by a crash: shipped_orders = 1, events = 0');
+  await expect(lab.at('sql-database')).toHaveValue('sqlite');
+  await expect(lab.at('sql-lanes').locator('.sql-step').last()).toHaveAttribute('data-kind', 'fault');
+  await expect(lab.at('sql-ending')).toContainText('Empty: broker');
+});

@@ -1,11 +1,11 @@
 //! Checks that the scenes' listings are safe to copy. Each fix holds as a script, breaks without any one of its guards,
-//! and its listing shows those guards.
+//! and its listing shows those guards. Each script with the bug breaks as its scene does.
 
 use std::time::Duration;
 
 use model::shop::Listing;
 use model::shop::scenes::SceneSpec;
-use sql_check::{Database, Options, Script, Verdict, examples};
+use sql_check::{CauseKind, Database, Options, Report, Script, Verdict, examples};
 use test_support::POSTGRES;
 
 /// A part without which a fix breaks.
@@ -80,10 +80,6 @@ const COMPENSATION: &[Guard] = &[
         shown: &["begin", "into inbox", "update stock", "commit", "acknowledge"],
         removal: NO_TRANSACTION,
     },
-    Guard {
-        shown: &["commit", "acknowledge"],
-        removal: &[("commit;", ""), ("acks \\gset", "acks \\gset\ncommit;")],
-    },
 ];
 const LATE_EVENT: &[Guard] = &[
     Guard {
@@ -94,10 +90,6 @@ const LATE_EVENT: &[Guard] = &[
     Guard {
         shown: &["do update", "status = excluded.status"],
         removal: &[("status = excluded.status,", "")],
-    },
-    Guard {
-        shown: &["commit", "acknowledge"],
-        removal: &[("commit;", ""), (":client_id;", ":client_id;\ncommit;")],
     },
 ];
 const GAP_ACK: &str = "insert into acks values (:seen_handled, :seen_version);";
@@ -152,13 +144,6 @@ const SECOND_DELIVERY: &[Guard] = &[
         shown: &["into shipments", "commit", "acknowledge"],
         removal: &[("begin;", "update broker set acked = true;\nbegin;")],
     },
-    Guard {
-        shown: &["commit", "acknowledge"],
-        removal: &[
-            ("update broker set acked = true where id = :id;", ""),
-            ("commit;", "update broker set acked = true where id = :id;\ncommit;"),
-        ],
-    },
 ];
 const DUAL_WRITE: &[Guard] = &[
     Guard {
@@ -172,10 +157,6 @@ const DUAL_WRITE: &[Guard] = &[
         removal: &[("insert into broker", "update outbox set state = 'sent';\ninsert into broker")],
     },
     Guard { shown: &["update outbox", "where id in"], removal: &[("where id in (:id)", "")] },
-    Guard {
-        shown: &["commit", "publish"],
-        removal: &[("commit;", "insert into broker values ('order-1.3');\ncommit;")],
-    },
 ];
 
 fn guards(scene: &SceneSpec) -> &'static [Guard] {
@@ -191,6 +172,110 @@ fn guards(scene: &SceneSpec) -> &'static [Guard] {
         "dual-write" => DUAL_WRITE,
         other => panic!("the twin of {other} has no guards"),
     }
+}
+
+/// The guard that tells the broker only after the commit. Its removal moves that statement into the transaction.
+fn commit_guard(scene: &SceneSpec) -> Option<Guard> {
+    const ACKNOWLEDGES: &[&str] = &["commit", "acknowledge"];
+    Some(match scene.name {
+        "compensation" => Guard {
+            shown: ACKNOWLEDGES,
+            removal: &[("commit;", ""), ("acks \\gset", "acks \\gset\ncommit;")],
+        },
+        "late-event" => Guard {
+            shown: ACKNOWLEDGES,
+            removal: &[("commit;", ""), (":client_id;", ":client_id;\ncommit;")],
+        },
+        "second-delivery" => {
+            Guard { shown: ACKNOWLEDGES, removal: &[("commit;", ""), ("id = :id;", "id = :id;\ncommit;")] }
+        }
+        "dual-write" => Guard {
+            shown: &["commit", "publish"],
+            removal: &[("commit;", "insert into broker values ('order-1.3');\ncommit;")],
+        },
+        _ => return None,
+    })
+}
+
+/// What breaks a script, as the playground's title says it.
+#[derive(Debug, PartialEq, Eq)]
+enum Trouble {
+    Race,
+    SerialOrder,
+    Crash,
+}
+
+/// How the script with a scene's bug ends.
+#[derive(Debug, PartialEq, Eq)]
+struct Story<'a> {
+    trouble: Trouble,
+    /// The values in the headline.
+    found: &'a str,
+    /// Some of the last tables, each with all its rows.
+    tables: Vec<(&'a str, String)>,
+}
+
+fn story(scene: &SceneSpec) -> Story<'static> {
+    const SOLD_TWICE: &str = "`units_left + units_sold` is 2, expected 1";
+    let (trouble, found, tables): (_, _, &[(&str, &str)]) = match scene.name {
+        "lost-update" | "fencing" => {
+            (Trouble::Race, SOLD_TWICE, &[("orders", "console; console"), ("stock", "console 0 0")])
+        }
+        "row-lock" => (Trouble::Race, SOLD_TWICE, &[("orders", "console; console"), ("stock", "console 0")]),
+        "compensation" => (
+            Trouble::SerialOrder,
+            "`units_not_returned` is 1, expected 0",
+            &[("orders", "1 cancelled; 2 placed"), ("stock", "console 8 0 2")],
+        ),
+        "late-event" => (
+            Trouble::SerialOrder,
+            "it found `status = paid, expected = shipped`",
+            &[("order_view", "1 paid 2")],
+        ),
+        // The scene's events carry whole states. Its cost names this loss of an event that carries a change.
+        "gap" => (Trouble::SerialOrder, "`total` is 120, expected 125", &[("order_view", "1 120 3")]),
+        "retried-request" => {
+            (Trouble::SerialOrder, "`orders_placed` is 2, expected 1", &[("orders", "0 console; 1 console")])
+        }
+        "second-delivery" => (
+            Trouble::SerialOrder,
+            "`parcels` is 2, expected <= 1",
+            &[("shipments", "1 order-1.3; 1 order-1.3")],
+        ),
+        "dual-write" => (
+            Trouble::Crash,
+            "it found `shipped_orders = 1, events = 0`",
+            &[("orders", "1 shipped 3"), ("broker", "")],
+        ),
+        other => panic!("the twin of {other} has no story"),
+    };
+    let tables = tables.iter().map(|(name, rows)| (*name, (*rows).to_owned())).collect();
+    Story { trouble, found, tables }
+}
+
+/// Checks the report of the script with a scene's bug. Only a scene with a crash may blame one.
+fn check_story(scene: &SceneSpec, report: &Report) {
+    let expected = story(scene);
+    let explanation = report.explanation.as_ref().expect("an explanation");
+    let kind = explanation.cause.as_ref().and_then(|cause| cause.kind);
+    let trouble = if kind == Some(CauseKind::CrashBetweenCommits) {
+        Trouble::Crash
+    } else if sql_check::is_serial(&report.counterexample) {
+        assert_eq!(kind, None, "{}", scene.name);
+        Trouble::SerialOrder
+    } else {
+        Trouble::Race
+    };
+    let found = explanation.value_of(&report.broken_invariants[0]).expect("a headline");
+    let written = explanation.written(&report.ending.as_ref().expect("an ending").tables);
+    assert!(written.iter().all(|table| table.name != "crash"), "{}: {written:?}", scene.name);
+    let rows_of = |name: &str| {
+        let table = written.iter().find(|table| table.name == name).expect("the table is shown");
+        let text = |row: &Vec<Option<String>>| row.iter().flatten().cloned().collect::<Vec<_>>().join(" ");
+        table.rows.iter().map(text).collect::<Vec<_>>().join("; ")
+    };
+    let tables = expected.tables.iter().map(|(name, _)| (*name, rows_of(name))).collect();
+    assert_eq!(Story { trouble, found, tables }, expected, "{}: {report:?}", scene.name);
 }
 
 fn twin(scene: &SceneSpec, side: usize) -> Option<&'static examples::Example> {
@@ -209,7 +294,7 @@ fn words(sql: &str) -> impl Iterator<Item = &str> {
 pub(crate) fn check_listing(scene: &SceneSpec, side: usize, listing: &Listing) {
     let Some(fix) = twin(scene, side).filter(|twin| twin.expected == Verdict::Holds) else { return };
     let text = listing.lines.iter().map(|line| line.text.as_str()).collect::<Vec<_>>().join("\n");
-    for Guard { shown, .. } in guards(scene) {
+    for Guard { shown, .. } in guards(scene).iter().chain(&commit_guard(scene)) {
         let rest = shown.iter().try_fold(text.as_str(), |rest, part| Some(rest.split_once(part)?.1));
         assert!(rest.is_some(), "{} does not show {shown:?}:\n{text}", scene.name);
     }
@@ -238,7 +323,7 @@ fn edited(script: &str, replacements: Edits<'_>) -> String {
     })
 }
 
-async fn expect_verdict(text: &str, database: Database, expected: Verdict) {
+async fn expect_verdict(text: &str, database: Database, expected: Verdict) -> Report {
     let options = Options {
         postgres: (database == Database::Postgres).then(|| POSTGRES.url()),
         statement_timeout: Duration::from_secs(30),
@@ -253,6 +338,13 @@ async fn expect_verdict(text: &str, database: Database, expected: Verdict) {
     assert_eq!(report.verdict, expected, "{text}\n{report:?}");
     // A script that an edit has made invalid would break for the wrong reason. Class 42 has those errors.
     assert!(report.errors.iter().all(|error| !error.code.starts_with("42")), "{text}\n{report:?}");
+    report
+}
+
+/// Checks a script that writes the broker in a transaction. Its only flaw is that a real broker cannot roll back.
+async fn expect_broker_in_transaction(text: &str, database: Database) {
+    let doubts = expect_verdict(text, database, Verdict::Undecided).await.doubts;
+    assert!(doubts[0].message.starts_with("broker stands for another system"), "{text}\n{doubts:?}");
 }
 
 /// Checks all twins on PostgreSQL, and on SQLite those that do not ask for PostgreSQL.
@@ -262,10 +354,13 @@ async fn check_twins(database: Database) {
     assert_eq!(twins.len(), examples::twins().len());
     for (scene, bug, fix) in twins {
         if database == Database::Postgres || fix.database == database {
-            expect_verdict(bug.text, database, Verdict::Broken).await;
+            check_story(scene, &expect_verdict(bug.text, database, Verdict::Broken).await);
             expect_verdict(fix.text, database, Verdict::Holds).await;
             for guard in guards(scene) {
                 expect_verdict(&edited(fix.text, guard.removal), database, Verdict::Broken).await;
+            }
+            if let Some(guard) = commit_guard(scene) {
+                expect_broker_in_transaction(&edited(fix.text, guard.removal), database).await;
             }
         }
     }
@@ -280,6 +375,15 @@ async fn each_fix_holds_and_needs_every_guard_on_postgres() {
 #[tokio::test]
 async fn sqlite_agrees_unless_a_twin_asks_for_postgres() {
     check_twins(Database::Sqlite).await;
+}
+
+#[test]
+fn only_the_twins_that_sqlite_cannot_show_need_postgres() {
+    let needs_postgres = |twin: &&examples::Problem| {
+        twin.examples.iter().any(|example| example.database == Database::Postgres)
+    };
+    let names: Vec<&str> = examples::twins().iter().filter(needs_postgres).map(|twin| twin.name).collect();
+    assert_eq!(names, ["scene-row-lock", "scene-gap"]);
 }
 
 #[tokio::test]
@@ -299,7 +403,7 @@ async fn a_transaction_alone_still_loses_the_update() {
 async fn publishing_inside_the_transaction_does_not_fix_a_dual_write() {
     let bug = examples::find("scene-dual-write").expect("a twin").text;
     let commit_last = [("commit;", ""), ("('order-1.3');", "('order-1.3');\ncommit;")];
-    expect_verdict(&edited(bug, &commit_last), Database::Postgres, Verdict::Broken).await;
+    expect_broker_in_transaction(&edited(bug, &commit_last), Database::Postgres).await;
 }
 
 #[tokio::test]
