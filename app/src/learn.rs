@@ -2,6 +2,7 @@
 
 pub(crate) mod challenge;
 pub mod challenges;
+pub(crate) mod earlier_work;
 pub(crate) mod exercises;
 pub(crate) mod incidents;
 pub mod lesson;

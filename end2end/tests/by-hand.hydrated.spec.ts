@@ -86,7 +86,7 @@ test('digits choose, and a step back is the same run again without its last move
   await expect(lab.at('hand')).toContainText(WORDING.freshRun);
   await expect(lab.at('choose-buyer-2')).toContainText('read stock sku-001');
   await expect(lab.at('choices')).toHaveValue('buyer-1/read#1');
-  await expect.poll(async () => (await lab.api.run(first)).state).toBe('interrupted');
+  await expect.poll(async () => (await lab.page.request.get(`/api/v1/runs/${first}`)).status(), 'the replaced run is deleted').toBe(404);
   await moves(lab, () => lab.page.keyboard.press('1'));
   await lab.page.keyboard.press('2');
   await lab.ends();

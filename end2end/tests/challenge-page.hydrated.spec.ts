@@ -97,6 +97,7 @@ test('a lost update is missed, undone and won, and the path counts it', async ({
   await expect(lab.at('path-done')).toHaveText(/^1 of/);
   await lab.open('/challenges');
   await expect(lab.at('challenges-solved')).toHaveText(/^1 of/);
+  page.once('dialog', (dialog) => dialog.accept());
   await page.getByRole('button', { name: WORDING.forgetChallenges }).click();
   await expect(lab.at('challenges-solved')).toHaveText(/^0 of/);
 });
@@ -170,6 +171,35 @@ test('a result is marked as the earlier one once another strategy is chosen', as
   await play(lab, ['game-try']);
   await ends(lab, 'not-yet');
   await expect(lab.at('earlier-run')).toHaveCount(0);
+});
+
+test('Restart plays the strategy that is selected', async ({ lab }) => {
+  await open(lab, 'two-buyers-safe');
+  await play(lab, [...choose('optimistic'), 'game-strategy=unprotected', 'game-restart']);
+  await expect(moves(lab)).toHaveCount(0);
+  await play(lab, [END]);
+  await ends(lab, 'not-yet');
+  await expect(lab.at('earlier-run')).toHaveCount(0);
+});
+
+test('only the latest try stays in the list of runs', async ({ lab, request }) => {
+  await open(lab, 'two-buyers-safe');
+  const ids: (string | null)[] = [];
+  for (const strategy of ['unprotected', 'optimistic']) {
+    ids.push(await lab.at('game').getAttribute('data-run'));
+    await play(lab, choose(strategy));
+  }
+  ids.push(await lab.at('game').getAttribute('data-run'));
+  const statuses = (): Promise<number[]> => Promise.all(ids.map(async (id) => (await request.get(`/api/v1/runs/${id}`)).status()));
+  await expect.poll(statuses).toEqual([404, 404, 200]);
+});
+
+test("an actor's card shows each statement whole", async ({ lab, page }) => {
+  await page.setViewportSize({ width: 1024, height: 768 });
+  await open(lab, 'two-buyers');
+  await expect(lab.at('game-program')).toContainText(/update stock set.*where/);
+  const cut = await lab.at('game-program').locator('code').evaluateAll((all) => all.filter((code) => code.scrollWidth > code.clientWidth).map((code) => code.textContent));
+  expect(cut).toEqual([]);
 });
 
 test('taught strategies come first, and a flawed winner names its fault', async ({ lab }) => {

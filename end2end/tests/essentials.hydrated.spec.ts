@@ -111,3 +111,23 @@ test('a scene asks for a prediction before its introduction, and grades it after
   await expect(grade).toHaveAttribute('data-right', 'false', SLOW);
   await expect(grade).toContainText('two');
 });
+
+test('the essentials stay the path after any detour, until the learner chooses the full one', async ({ lab, page }) => {
+  const heading = page.getByRole('heading', { level: 1 });
+  const goToLearn = async (): Promise<void> => {
+    await page.getByRole('navigation', { name: 'Main' }).getByRole('link', { name: 'Learn' }).click();
+    await page.waitForURL('/lessons');
+    await lab.isAwake();
+  };
+  await lab.open('/lessons?path=essentials');
+  for (const detour of ['/glossary', '/recipes/inbox', '/labs/outbox', '/lessons/versions']) {
+    await lab.open(detour);
+    await goToLearn();
+    await expect(heading, detour).toContainText('The essentials');
+  }
+  await lab.at('path-full').click();
+  await expect(lab.at('path-essentials')).toBeVisible();
+  await lab.isAwake();
+  await goToLearn();
+  await expect(lab.at('path-essentials')).toBeVisible();
+});

@@ -121,6 +121,28 @@ update account set balance = :balance + :amount where id = :account;\ncommit;`;
   await check(lab, locked.replace(' immediate', '').replace('\\gset', 'for update \\gset'), 'solved');
 });
 
+test('Reset can be undone after a visit to the other part, and after a reload', async ({ lab }) => {
+  await open(lab, '/exercises/lost-update#fix');
+  await lab.at('exercise-sql').fill(FIX);
+  await lab.at('exercise-reset').click();
+  await lab.at('exercise-tab-break').click();
+  await lab.at('exercise-tab-fix').click();
+  await expect(lab.at('exercise-reset')).toHaveText('Undo reset');
+  await reload(lab);
+  await lab.at('exercise-reset').click();
+  await expect(lab.at('exercise-sql')).toHaveValue(FIX);
+});
+
+test("the sessions' tags cover no code", async ({ lab, page }) => {
+  await page.setViewportSize({ width: 1366, height: 768 });
+  for (const name of ['optimistic-retry', 'fenced-write', 'child-before-parent', 'inbox', 'idempotency-key', 'outbox']) {
+    await open(lab, `/exercises/${name}`);
+    await expect(lab.at('exercise-starter').locator('.step-cursor').first()).toBeVisible();
+    const lines = lab.at('exercise-starter').locator('code');
+    expect(await lines.evaluateAll((all) => all.filter((code) => code.scrollWidth > code.clientWidth).map((code) => code.textContent)), name).toEqual([]);
+  }
+});
+
 test('a crash ends the run, with the rows that it leaves', async ({ lab }) => {
   await open(lab, '/exercises/outbox');
   await step(lab, 'service', 'service', 'crash');

@@ -99,12 +99,62 @@ test('a reload keeps the query, the tries and the solution, and damaged storage 
   await expect(verdict).toHaveAttribute('data-solved', 'true');
   await expect(lab.at('path-next')).toBeVisible();
 
-  await page.evaluate(() => localStorage.setItem('incident/two-parcels', '{"shop":[1,'));
+  await page.evaluate(() => localStorage.setItem('work:/incidents/two-parcels?case=2&seed=1', '{"grades":['));
   await page.reload();
   await expect(lab.at('incident-ticket')).toBeVisible();
   await expect(lab.at('incident-sql')).not.toHaveValue(sql);
   await lab.open('/summary?path=essentials');
   await expect(lab.at('path-ending')).toContainText('solved at try 2');
+});
+
+test('each case keeps its own work, and a link resumes the last', async ({ lab, page }) => {
+  const sql = lab.at('incident-sql');
+  const card = lab.at('incidents').getByRole('listitem').filter({ hasText: 'Two parcels' });
+  await lab.open('/incidents/two-parcels?case=2&seed=2');
+  await sql.fill('select 2');
+  await page.locator('[data-fix=idempotency-keys]').click();
+  await expect(lab.at('incident-verdict')).toHaveAttribute('data-tries', '1');
+  await lab.open('/incidents');
+  await card.getByRole('heading').getByRole('link').click();
+  await expect(sql).toHaveValue('select 2');
+
+  await lab.at('incident-another').click();
+  await expect(sql).toHaveValue(/from orders/);
+  await sql.fill('select 1');
+  await lab.open('/incidents/two-parcels');
+  await expect(sql).toHaveValue('select 1');
+  await expect(page).toHaveURL(/case=1&seed=3$/);
+  await lab.open('/incidents');
+  await card.getByRole('link', { name: 'Case 2' }).click();
+  await expect(sql).toHaveValue('select 2');
+  await expect(lab.at('incident-verdict')).toHaveAttribute('data-tries', '1');
+});
+
+test('a double click is one try, and a grade stands only beside its query', async ({ lab, page }) => {
+  const [sql, grade] = [lab.at('incident-sql'), lab.at('incident-scope-verdict')];
+  await lab.open('/incidents/two-parcels?case=2&seed=1');
+  const wrongFix = page.locator('[data-fix=idempotency-keys]');
+  await wrongFix.click();
+  await expect(wrongFix).toHaveAttribute('data-helped', 'false');
+  // A stored run is graded before the second click arrives.
+  await wrongFix.dispatchEvent('click', { detail: 2 });
+  await expect(lab.at('incident-verdict')).toHaveAttribute('data-tries', '1');
+  await page.locator('[data-fix=inbox]').click();
+  await expect(lab.at('incident-verdict')).toContainText('Solved at try 2');
+
+  await sql.fill(answerTo('two-parcels', 2).right);
+  await lab.at('incident-check').click();
+  await expect(grade).toHaveText(/^Right/);
+  await page.reload();
+  await expect(grade).toHaveText(/^Right/);
+  await sql.fill(ALL_ORDERS);
+  await expect(grade).toHaveText(/^With your earlier query: Right/);
+  await lab.at('incident-check').click();
+  await expect(grade).toHaveText(/^Not yet/);
+  await page.reload();
+  await expect(sql).toHaveValue(ALL_ORDERS);
+  await expect(grade).toHaveCount(0);
+  await expect(lab.at('incident-reference')).toBeVisible();
 });
 
 test('the empty side of an outer join is not graded', async ({ request }) => {

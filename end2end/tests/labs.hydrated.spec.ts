@@ -120,3 +120,10 @@ test('a strategy takes along the setting without which it makes no sense', async
   await expect(lab.at('knob-effect')).toHaveValue('provider-call');
   await lab.run();
 });
+
+test('a result is the earlier one while a field of the form is invalid', async ({ lab }) => {
+  await lab.breaks();
+  await expect(lab.at('earlier-run')).toHaveCount(0);
+  await lab.at('knob-buyers').fill('99999');
+  await expect(lab.at('earlier-run')).toBeVisible();
+});

@@ -213,3 +213,77 @@ test('the scenes on a late or wrong view link to text about their subject', asyn
     await expect(page.getByRole('link', { name: term, exact: true })).toBeInViewport();
   }
 });
+
+test('Reset my progress asks, and then deletes the ticks and the answers', async ({ lab, page }) => {
+  const reset = page.getByRole('button', { name: 'Reset my progress' });
+  await lab.open('/exercises/lost-update#fix');
+  await lab.at('exercise-sql').fill('update account set balance = balance + :amount where id = :account;');
+  await lab.at('exercise-check').click();
+  await expect(lab.at('exercise')).toHaveAttribute('data-solved', 'true', SLOW);
+  await lab.open('/lessons');
+  page.once('dialog', (dialog) => dialog.dismiss());
+  await reset.click();
+  await expect(lab.at('path-done')).toHaveText(/^1 of/);
+  page.once('dialog', (dialog) => dialog.accept());
+  await reset.click();
+  await expect(lab.at('path-done')).toHaveText(/^0 of/);
+  await lab.open('/exercises/lost-update#fix');
+  await expect(lab.at('exercise-sql')).toHaveValue(/^select balance/);
+  await expect(lab.at('exercise')).toHaveAttribute('data-solved', 'false');
+});
+
+test('the work that an earlier release stored opens whole, beside a damaged entry', async ({ lab, page }) => {
+  await lab.open('/challenges/two-buyers');
+  await lab.at('step-buyer-1').click();
+  await expect(lab.at('timeline-step')).toHaveCount(1);
+  await lab.open('/glossary');
+  await page.evaluate(() => {
+    const moves = localStorage.getItem('work:/challenges/two-buyers')!;
+    localStorage.clear();
+    sessionStorage.setItem('challenge/two-buyers', moves);
+    sessionStorage.setItem('playground-script', '?length=9#script=select%207%3B');
+    localStorage.setItem('path-visited', '/exercises/inbox?path=essentials');
+    localStorage.setItem('exercise/inbox', '{"draft":"select 5;","hints":1,"choices":[],"has_broken":true,"is_fixing":true}');
+    localStorage.setItem('exercise/outbox', '{"draft":');
+    localStorage.setItem('incident/still-paid', '');
+    localStorage.setItem(
+      'incident/two-parcels',
+      '{"shop":[1,"2"],"grades":[["idempotency-keys",false]],"tries":1,"latest":null,"solution":null,"sql":"select 6","query_tries":0,"answer":null,"has_given_up":false}',
+    );
+  });
+  await lab.open('/lessons');
+  await expect(lab.at('path-next')).toHaveAttribute('href', '/exercises/inbox?path=essentials');
+  await lab.open('/exercises/inbox');
+  await expect(lab.at('exercise-sql')).toHaveValue('select 5;');
+  await expect(lab.at('exercise-hints').getByRole('listitem')).toHaveCount(1);
+  await lab.open('/exercises/outbox');
+  await expect(lab.at('exercise-tab-break')).toHaveAttribute('aria-pressed', 'true');
+  await lab.open('/incidents/two-parcels');
+  await expect(lab.at('incident-sql')).toHaveValue('select 6', SLOW);
+  await expect(page).toHaveURL(/case=2&seed=2$/);
+  await expect(page.locator('[data-fix=idempotency-keys]')).toHaveAttribute('data-helped', 'false');
+  await lab.open('/challenges/two-buyers');
+  await expect(lab.at('timeline-step')).toHaveText(['reads 1']);
+  await lab.open('/sql');
+  await expect(lab.at('sql-script')).toHaveValue('select 7;');
+});
+
+test('a full storage loses only the draft that finds no room', async ({ lab, page }) => {
+  await lab.open('/exercises/inbox#fix');
+  await lab.at('exercise-sql').fill('select 5;');
+  await page.evaluate(() => {
+    for (let size = 2 ** 23; size >= 1; size /= 2) {
+      try {
+        localStorage.setItem('filler', (localStorage.getItem('filler') ?? '') + 'x'.repeat(size));
+      } catch {
+        // The next, smaller piece may still fit.
+      }
+    }
+  });
+  await lab.open('/exercises/lost-update#fix');
+  await lab.at('exercise-sql').fill('update account set balance = balance + :amount where id = :account;');
+  await lab.at('exercise-check').click();
+  await expect(lab.at('exercise')).toHaveAttribute('data-solved', 'true', SLOW);
+  await lab.open('/exercises/inbox');
+  await expect(lab.at('exercise-sql')).toHaveValue('select 5;');
+});

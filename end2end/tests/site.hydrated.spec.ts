@@ -81,6 +81,7 @@ test('the path has every lesson and challenge once, and continues at the first o
   await expect(lab.at('path-done')).toHaveText(`2 of ${lessons.length + challenges.length + exercises + scenes + incidents - extras} done`);
   await expect(lab.at('path-next')).toHaveAttribute('href', '/challenges/two-buyers');
   await expect(sagas).toContainText('Solved');
+  page.once('dialog', (dialog) => dialog.accept());
   await page.getByRole('button', { name: 'Reset my progress' }).click();
   await expect(sagas).not.toContainText('Solved');
   await expect(lab.at('path-next')).toHaveText('Start');

@@ -114,6 +114,8 @@ test('the essentials lead through four scenes and the incidents', async ({ page 
     await page.getByTestId('path-skip').click();
   }
   await arrives(page, `${BASE}/summary/?path=essentials`);
+  await page.getByRole('link', { name: 'Your progress' }).click();
+  await expect(page.getByTestId('path-done')).toHaveText(`0 of ${steps.length} done`);
 });
 
 /** Presses a button that plays a side, and skips the film. */

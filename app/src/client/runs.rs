@@ -12,8 +12,13 @@ use serde::de::DeserializeOwned;
 
 use super::transport::Method::{self, Delete, Get, Post, Put};
 use super::transport::{self, Failure, Response, json, send};
+use crate::platform::browser;
 
 const FOLLOW: &str = "/api/v1/follow";
+/// A replaced run stays this long, in milliseconds, so that the screens that follow it can move on first.
+const DISCARD_AFTER_MS: u32 = 3_000;
+/// The longest wait for a cancelled run to end, in seconds.
+const END_WAIT_S: u32 = 10;
 
 /// The journal of a whole run of a challenge, in the scheduler's own order.
 pub(crate) async fn rehearsal(challenge: &str) -> Result<Vec<Entry>, Failure> {
@@ -55,6 +60,16 @@ pub async fn cancel(id: &str) -> Result<(), Problem> {
 /// Asks the server to stop a run, with a request that outlives the page.
 pub(crate) fn cancel_on_leaving(id: &str) {
     super::transport::post_on_leaving(&format!("/api/v1/runs/{id}/cancel"), "{}");
+}
+
+/// Deletes a run that a new one has replaced, unless it is pinned. If that fails, the run only stays in the list.
+pub(crate) async fn discard(id: String) {
+    browser::sleep(DISCARD_AFTER_MS).await;
+    let path = format!("/api/v1/runs/{id}");
+    let Ok(body) = call(Get, &format!("{path}?wait={END_WAIT_S}"), None).await else { return };
+    if parse::<RunSummary>(&body).is_ok_and(|run| run.state.is_over() && !run.pinned) {
+        drop(call(Delete, &path, None).await);
+    }
 }
 
 /// Sets the page and view, given as a query string, that follower screens show.

@@ -7,6 +7,7 @@ use model::spec::catalog::LabCard;
 use model::teaching::challenge::{Challenge, Goal};
 
 use self::links::{invariant_title, play_address};
+use super::path::progress;
 use crate::frame::set_title;
 use crate::labs::state::CatalogHandle;
 use crate::platform::browser::{self, StoredList};
@@ -24,8 +25,6 @@ pub(crate) const ABOUT: &str = "Short tasks in teaching order. In some you cause
     Your progress is stored in this browser.";
 /// Marks a solved challenge.
 pub(crate) const IS_SOLVED: &str = "Solved";
-/// Clears the stored progress.
-const FORGET: &str = "Reset my progress";
 
 /// The names of the solved challenges.
 type Solved = RwSignal<Vec<String>>;
@@ -50,10 +49,9 @@ fn Challenges(catalog: CatalogHandle) -> impl IntoView {
         catalog.with_value(|catalog| catalog.challenges.iter().filter(is_done).count())
     };
     let forget = move || {
-        // The list also holds the solved exercises.
-        let is_other = |name: &String| catalog.with_value(|catalog| catalog.challenge(name).is_none());
-        solved.update(|solved| solved.retain(is_other));
-        solved.with_untracked(|solved| browser::save_list(StoredList::Solved, solved));
+        if progress::reset() {
+            solved.set(Vec::new());
+        }
     };
     let labs = catalog.with_value(|catalog| catalog.labs.clone());
     let labs = labs.into_iter().map(|lab| view! { <LabChallenges lab solved catalog /> });
@@ -67,7 +65,7 @@ fn Challenges(catalog: CatalogHandle) -> impl IntoView {
                     {piece_when(
                         move || done() != 0,
                         move || view! {
-                            <button type="button" class="link-button" on:click=press(forget)>{FORGET}</button>
+                            <button type="button" class="link-button" on:click=press(forget)>{progress::RESET}</button>
                         },
                     )}
                 </p>

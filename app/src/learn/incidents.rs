@@ -8,12 +8,13 @@ mod rows;
 mod scope;
 mod solution;
 mod state;
-mod work;
+pub(super) mod work;
 
 use leptos::prelude::*;
 use model::shop::incidents::{CASE_KEY, CaseFile, INCIDENTS, Incident, SEED_KEY, Seed};
 
 use self::state::Investigation;
+use self::work::CaseShop;
 use super::path::{Kind, links};
 use crate::frame::set_title;
 use crate::pictures::step_view::with_code;
@@ -45,19 +46,24 @@ pub(crate) fn list(error: Option<&'static str>) -> AnyView {
     let seed = RwSignal::new(StaticSite::current().is_none().then_some(Seed::FIRST));
     effect(move || seed.update(|seed| *seed = seed.and(state::draw(Seed::ALL))));
     let card = |incident: &'static Incident| {
-        let cases = (1..=incident.cases.len()).map(|number| {
-            let href = text(move || {
-                let seed = seed.get().map(|seed| format!("&{SEED_KEY}={seed}")).unwrap_or_default();
-                format!("{}?{CASE_KEY}={number}{seed}", incident.address())
-            });
-            view! { <a href=href>{case_text(number)}</a> }
+        // A link resumes the learner's latest shop, and otherwise opens one with the drawn seed.
+        let opened = CaseShop::opened(incident);
+        let cases = (0..incident.cases.len()).map(|index| {
+            let latest = opened.iter().copied().find(|shop| shop.index == index);
+            let href = text(move || latest.unwrap_or(CaseShop { index, seed: seed.get() }).address(incident));
+            view! { <a href=href>{case_text(index + 1)}</a> }
         });
-        let (cases, drawn) = (cases.each(), text(move || Seed::add_to(seed.get(), &incident.address())));
+        let cases = cases.each();
+        let latest = opened.first().copied();
+        let href = text(move || match latest {
+            Some(shop) => shop.address(incident),
+            None => Seed::add_to(seed.get(), &incident.address()),
+        });
         let is_solved = move || stored.with(|keys| keys.contains(&solved_key(incident.name)));
         let mark = piece_when(is_solved, || view! { <b>{SOLVED}</b> });
         view! {
             <li class="panel">
-                <h2><a href=drawn>{incident.title}</a></h2>
+                <h2><a href=href>{incident.title}</a></h2>
                 <p>{incident.about}</p>
                 <p class="incident-links">{cases}{mark}</p>
             </li>

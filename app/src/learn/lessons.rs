@@ -11,7 +11,7 @@ use model::teaching::lesson::Lesson;
 use self::provided::served_lessons;
 use super::outline::Outline;
 use super::path::content::{self, summary as content_summary};
-use super::path::progress::Progress;
+use super::path::progress::{Progress, RESET};
 use super::path::{Kind, LearningPath, PathStep, Track, summary};
 use super::{challenges, lesson};
 use crate::frame::set_title;
@@ -33,8 +33,6 @@ pub(crate) const ABOUT: &str = "Each topic builds on the last. In its lesson you
     You can skip any page, and extras do not count.";
 /// Marks a lesson whose main questions are answered.
 const IS_DONE: &str = "Done";
-/// Clears the stored progress.
-const FORGET: &str = "Reset my progress";
 const TO_SUMMARY: &str = "See the summary";
 const INCIDENTS_ABOUT: &str =
     "Nothing names the bug. Read the ticket, find the cause in the rows, and deploy a fix.";
@@ -211,7 +209,7 @@ fn Summary(path: LearningPath, progress: Progress) -> impl IntoView {
             <strong data-testid="path-done">{move || lesson::finished_of(finished.get(), total)}</strong>
             {lessons}
             <Show when=move || !progress.is_empty()>
-                <button type="button" class="link-button" on:click=move |_| progress.reset()>{FORGET}</button>
+                <button type="button" class="link-button" on:click=move |_| progress.reset()>{RESET}</button>
             </Show>
         </p>
     }

@@ -10,10 +10,11 @@ use web_sys::{HtmlDialogElement, HtmlElement};
 
 pub(crate) mod focus;
 mod storage;
+pub(crate) mod work;
 
 pub use focus::{blur_button, focus, focused, is_typing, move_keyboard_focus};
 pub use storage::{StoredList, load_from_tab, load_list, remember, save_in_tab, save_list};
-pub(crate) use storage::{load_text, save_text};
+pub(crate) use storage::{keys_of_tab, load_text, remove_from_tab, remove_text, save_text, stored_keys};
 
 /// The query string of a page that opens as a presentation.
 pub const PRESENTED: &str = "?present=1";
@@ -188,14 +189,26 @@ pub fn reload_on_history_change(is_here: Box<dyn Fn(&str) -> bool>) {
     on_cleanup(move || handle.remove());
 }
 
+/// The path of the page of this server from which the user came; none on the server.
+pub(crate) fn previous_path() -> Option<String> {
+    if !cfg!(feature = "hydrate") {
+        return None;
+    }
+    let origin = window().location().origin().ok()?;
+    let referrer = document().referrer();
+    let path = referrer.strip_prefix(&origin)?.split('?').next()?;
+    path.starts_with('/').then(|| path.to_owned())
+}
+
 /// Returns whether the user came from another page of this server.
 pub fn came_from_here() -> bool {
-    let origin = window().location().origin().unwrap_or_default();
     // `/join` does not count: it redirects to wherever an external link says.
-    document()
-        .referrer()
-        .strip_prefix(&origin)
-        .is_some_and(|rest| rest.starts_with('/') && !rest.starts_with("/join"))
+    previous_path().is_some_and(|path| !path.starts_with("/join"))
+}
+
+/// Asks the user to confirm an action, in the browser's own dialog.
+pub(crate) fn confirm(question: &str) -> bool {
+    window().confirm_with_message(question).unwrap_or(false)
 }
 
 /// The id of the notice that the page's wasm did not load or has crashed.
@@ -249,9 +262,7 @@ pub fn toggle_theme() {
     };
     let next = if dark { "light" } else { "dark" };
     let _ = root.set_attribute("data-theme", next);
-    if let Ok(Some(storage)) = window().local_storage() {
-        let _ = storage.set_item("theme", next);
-    }
+    save_text("theme", next);
     // A canvas does not follow the style sheet, so it must be repainted.
     if let Ok(event) = web_sys::Event::new(THEME_EVENT) {
         let _ = window().dispatch_event(&event);

@@ -7,23 +7,25 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 use wasm_bindgen::JsValue;
 
+use super::example_link::EXAMPLE;
 use super::state::Playground;
 use super::{PAGE, commands, editor, labels};
 use crate::client::scripts::{self, Example};
 use crate::learn::subject::{self, Page};
+use crate::platform::browser::work;
 use crate::platform::reactive::effect;
 use crate::platform::{browser, clipboard};
 
 const DAMAGED_LINK: &str =
     "The script in this link is damaged; the link may have been cut off. This is the first example instead.";
+const EDITED: &str =
+    "This is the scene's script as you have edited it. The original is in the list of examples.";
 
 const EXAMPLE_KEY: &str = "example";
 const SCRIPT_KEY: &str = "script";
 const DATABASE_KEY: &str = "database";
 /// The script's length in bytes. It stands before the script, so that a link that was cut off still has it.
 const LENGTH_KEY: &str = "length";
-/// The key under which this tab stores the address of its script.
-const STORED: &str = "playground-script";
 
 /// Fetches the examples and the databases, opens the address, and follows Back and Forward.
 pub fn start(page: Playground) {
@@ -48,7 +50,7 @@ pub fn start(page: Playground) {
         let (query, fragment) = own_parts(page);
         // The example that stands in for a damaged link must not replace the user's script.
         if page.is_ready.get() && (!fragment.is_empty() || page.notice.with_untracked(Option::is_none)) {
-            browser::save_in_tab(STORED, &[query, fragment].concat());
+            work::save(PAGE, &[query, fragment].concat());
         }
     });
     let _ = window_event_listener(ev::popstate, move |_| {
@@ -65,13 +67,15 @@ pub fn start(page: Playground) {
 /// Whether the page holds one of our own examples, on the database that every server has. A scene's twin starts
 /// on any database, because its link says "Edit and run".
 fn starts_by_itself(page: Playground) -> bool {
-    let is_example = page.example.with(Option::is_some) && page.notice.with(Option::is_none);
+    let is_unedited = page.example.get().is_some_and(|example| page.text.with(|text| *text == example.text));
+    let is_example = is_unedited && page.notice.with(Option::is_none);
     is_example && (page.database() == "sqlite" || page.scene().is_some())
 }
 
 /// Opens an example in a new history entry, so that Back returns to the script that it replaces.
 pub fn open_example(page: Playground, example: Example) {
     save(page);
+    work::remove(&[EXAMPLE, &example.name].concat());
     load(page, example.text.clone(), None, Some(example));
     if let Ok(history) = window().history() {
         let _ = history.push_state_with_url(&JsValue::NULL, "", Some(&address(page)));
@@ -107,17 +111,20 @@ fn own_parts(page: Playground) -> (String, String) {
         Some(example) => (format!("?{EXAMPLE_KEY}={}{database}", example.name), String::new()),
         None => {
             let script = String::from(js_sys::encode_uri_component(&text));
-            (format!("?{LENGTH_KEY}={}{database}", text.len()), format!("#{SCRIPT_KEY}={script}"))
+            // After a reload, further edits must still count as those of the scene's script.
+            let origin = page.scene_example().map(|example| format!("&{EXAMPLE_KEY}={}", example.name));
+            let query = format!("?{LENGTH_KEY}={}{database}{}", text.len(), origin.unwrap_or_default());
+            (query, format!("#{SCRIPT_KEY}={script}"))
         }
     }
 }
 
-/// The page's query and fragment. If they name no script, those of the script that this tab had last.
+/// The page's query and fragment. If they name no script, those of the script that was open last.
 fn wanted_parts() -> (String, String) {
     let location = window().location();
     let (query, fragment) = (location.search().unwrap_or_default(), location.hash().unwrap_or_default());
     let is_bare = query.is_empty() && value(&fragment, SCRIPT_KEY).is_none();
-    match browser::load_from_tab(STORED).filter(|_| is_bare) {
+    match work::load::<String>(PAGE).filter(|_| is_bare) {
         Some(stored) => {
             let (query, fragment) = stored.split_once('#').unwrap_or((&stored, ""));
             (query.to_owned(), fragment.to_owned())
@@ -137,16 +144,21 @@ fn open_address(page: Playground) {
         let text = String::from(js_sys::decode_uri_component(script).ok()?);
         (text.len() >= length.unwrap_or(0)).then_some(text)
     });
-    if let Some(Some(text)) = &linked {
-        // A text area holds only line feeds.
-        let text = text.replace("\r\n", "\n").replace('\r', "\n");
-        return load(page, text, database(&fragment).or_else(|| database(&query)), None);
-    }
-    let name = value(&query, EXAMPLE_KEY).filter(|_| linked.is_none());
+    let name = value(&query, EXAMPLE_KEY);
     let (named, first) = page.problems.with_untracked(|problems| {
         let all = || problems.iter().flat_map(|problem| &problem.examples);
         (all().find(|example| Some(example.name.as_str()) == name).cloned(), all().next().cloned())
     });
+    if let Some(Some(text)) = &linked {
+        // A text area holds only line feeds.
+        let text = text.replace("\r\n", "\n").replace('\r', "\n");
+        return load(page, text, database(&fragment).or_else(|| database(&query)), named);
+    }
+    let named = if linked.is_some() { None } else { named };
+    if let Some(text) = named.as_ref().and_then(edited_text) {
+        load(page, text, database(&query), named);
+        return page.notice.set(Some(EDITED.to_owned()));
+    }
     let notice = match linked {
         Some(_) => Some(DAMAGED_LINK.to_owned()),
         None => name.filter(|_| named.is_none()).map(no_such_example),
@@ -155,6 +167,11 @@ fn open_address(page: Playground) {
         load(page, example.text.clone(), database(&query), Some(example));
     }
     page.notice.set(notice);
+}
+
+/// The learner's version of a scene's script, if it differs from the original.
+fn edited_text(example: &Example) -> Option<String> {
+    work::load(&[EXAMPLE, &example.name].concat()).filter(|text| *text != example.text)
 }
 
 fn load(page: Playground, text: String, database: Option<String>, example: Option<Example>) {

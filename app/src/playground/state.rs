@@ -4,10 +4,12 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
+use super::example_link::EXAMPLE;
 use super::shown::Shown;
 use crate::client::scripts::{Database, Example, Problem, Progress};
 use crate::client::transport::Failure;
 use crate::learn::subject::{Page, Subject, scene_of_script};
+use crate::platform::browser::work;
 
 /// The page's signals.
 #[derive(Clone, Copy)]
@@ -102,7 +104,15 @@ impl Playground {
         if self.text.with_untracked(|before| database_of(before)) != database_of(&text) {
             self.chosen.set(None);
         }
+        if let Some(example) = untrack(|| self.scene_example()) {
+            work::save(&[EXAMPLE, &example.name].concat(), &text);
+        }
         self.text.set(text);
+    }
+
+    /// The example that was opened last, if it is a scene's script. The learner's edits of such a script are kept.
+    pub fn scene_example(self) -> Option<Example> {
+        self.example.get().filter(|example| scene_of_script(&example.name).is_some())
     }
 
     /// The database that the script would run on.

@@ -98,6 +98,7 @@ mod loader {
     use leptos::wasm_split::{SplitLoaderError, wasm_split};
 
     use super::{LazyPart, WHOLE, show};
+    use crate::learn::path::Track;
     use crate::platform::browser;
     use crate::platform::reactive::{as_drawn, effect, piece};
 
@@ -154,6 +155,7 @@ mod loader {
 
     /// Builds a page's view, hydrates `main` with it, and loads the second module, each in a separate task.
     pub async fn bring_to_life(main: web_sys::HtmlElement, page: impl FnOnce() -> AnyView) {
+        Track::follow_address();
         let owner = Owner::new();
         let (loader, view) = owner.with(|| {
             let loader =
@@ -229,6 +231,8 @@ mod loader {
 
     #[wasm_split(later, wasm_split_path = leptos::wasm_split, fallible)]
     fn load() -> Result<Show, SplitLoaderError> {
+        // Only lazy parts read a learner's work.
+        crate::learn::earlier_work::migrate();
         Ok(show)
     }
 }

@@ -12,7 +12,7 @@ use crate::ui::widgets::Button;
 
 /// Renders the question above the side on which the scene opens, unless the learner steps that side manually.
 pub fn banner(playback: Playback, is_manual: impl Fn() -> bool + Send + Sync + 'static) -> AnyView {
-    let is_asking = Track::current() == Track::Essentials;
+    let is_asking = Track::in_address() == Some(Track::Essentials);
     let due = Memo::new(move |_| {
         let stop = playback.stop.get();
         let is_due = is_asking && stop == Stop::opening(stop.scene) && !is_manual();

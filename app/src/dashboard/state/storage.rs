@@ -5,6 +5,7 @@ use std::rc::Rc;
 use leptos::prelude::*;
 
 use crate::platform::browser;
+pub(crate) use crate::platform::browser::{load_text as get, save_text as set};
 
 /// The id of the shop that this browser has started last.
 pub const SHOP: &str = "dashboard-system";
@@ -21,22 +22,6 @@ pub const TOUR_TRAFFIC: &str = "dashboard-tour-traffic";
 pub const NICKNAME: &str = "dashboard-nickname";
 /// The result of the customer's last order.
 pub const RECEIPT: &str = "dashboard-receipt";
-
-fn storage() -> Option<web_sys::Storage> {
-    if cfg!(feature = "hydrate") { window().local_storage().ok()? } else { None }
-}
-
-/// The stored value; nothing on the server.
-pub fn get(key: &str) -> Option<String> {
-    storage()?.get_item(key).ok()?
-}
-
-/// Stores a value, if the browser allows it.
-pub fn set(key: &str, value: &str) {
-    if let Some(storage) = storage() {
-        let _ = storage.set_item(key, value);
-    }
-}
 
 /// Keeps a value out of the tab's storage while the page is visible. A browser copies that storage into a duplicated
 /// tab, which must not inherit the value.

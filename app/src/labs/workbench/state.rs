@@ -143,14 +143,15 @@ impl Workbench {
             || matches!(self.replay.state.get(), Some(RunState::Queued | RunState::Running))
     }
 
-    /// Whether the form no longer has the settings of the finished run on the screen (tracked). The pace does not count.
+    /// Whether the form no longer has the settings of the finished run on the screen, or has invalid ones (tracked). The
+    /// pace does not count.
     pub fn has_other_settings(&self) -> bool {
         let query =
             |spec: &Spec| self.form.catalog.with_value(|catalog| query::pairs(&unpaced(spec), catalog));
         let Some(ran) = self.replay.run.with(|run| run.as_ref().map(|run| query(&run.spec))) else {
             return false;
         };
-        !self.is_busy() && self.form.spec.with(|spec| spec.as_ref().is_ok_and(|spec| query(spec) != ran))
+        !self.is_busy() && !self.form.spec.with(|spec| spec.as_ref().is_ok_and(|spec| query(spec) == ran))
     }
 
     /// Runs the form's spec.
@@ -193,9 +194,14 @@ impl Workbench {
         spawn_local(async move {
             match runs::start(&spec).await {
                 Ok(run) => {
-                    // Keep the previous run in the browser's history, unless this run restarts it.
-                    let left = left.filter(|_| workbench.manual.replaced.get_untracked().is_none());
-                    if left.is_some_and(|left| browser::replace_address(&left)) {
+                    // A run that this one restarts is deleted. Any other stays in the browser's history.
+                    if workbench.manual.replaced.get_untracked().is_some() {
+                        workbench.replay.run.with_untracked(|restarted| {
+                            if let Some(restarted) = restarted {
+                                spawn_local(runs::discard(restarted.id.clone()));
+                            }
+                        });
+                    } else if left.is_some_and(|left| browser::replace_address(&left)) {
                         browser::push_history();
                     }
                     workbench.replay.open(run);

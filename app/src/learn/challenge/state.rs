@@ -16,8 +16,9 @@ use crate::client::runs;
 use crate::labs::run::start_feed;
 use crate::labs::state::CatalogHandle;
 use crate::labs::state::replay::{Connection, Replay};
+use crate::learn::challenges::links::play_address;
 use crate::pictures::run_timeline::RunPicture;
-use crate::platform::browser::{self, StoredList};
+use crate::platform::browser::{self, StoredList, work};
 
 /// The window event that tells the classroom's script about a first move or a result.
 const PROGRESS_EVENT: &str = "challenge-progress";
@@ -101,11 +102,9 @@ impl Game {
         }
     }
 
-    /// Starts the game, or continues the one that this tab left unfinished.
+    /// Starts the game, or continues the one that the player left unfinished.
     pub fn open(self) {
-        let saved = browser::load_from_tab(&self.storage_key());
-        let mut history: Vec<Spec> =
-            saved.and_then(|json| serde_json::from_str(&json).ok()).unwrap_or_default();
+        let mut history: Vec<Spec> = work::load(&self.address()).unwrap_or_default();
         let spec = history.pop().unwrap_or_else(|| self.challenge.with_value(Challenge::game_spec));
         self.history.set(history);
         self.tried.set(spec.clone());
@@ -185,7 +184,7 @@ impl Game {
             Some(_) => {}
             None => unfinished.extend(self.history.get().into_iter().chain(board.spec.clone())),
         }
-        browser::save_in_tab(&self.storage_key(), &serde_json::to_string(&unfinished).unwrap_or_default());
+        work::save(&self.address(), &unfinished);
         if self.history.with(Vec::len) == 1 || board.ending.is_some() && self.revealed.get().is_none() {
             announce_progress();
         }
@@ -283,9 +282,14 @@ impl Game {
         }
     }
 
-    /// Goes back to the first step, or starts the run that could not start.
+    /// Goes back to the first step, with the protection that is selected, or starts the run that could not start.
     pub fn restart(self) {
-        if self.is_given() && self.latest.with_untracked(|latest| latest.spec.is_some()) {
+        if self.is_given() {
+            if untrack(|| self.has_other_choice())
+                || self.latest.with_untracked(|latest| latest.spec.is_none())
+            {
+                self.play_choice();
+            }
             return self.reveal(Some(0));
         }
         self.history.set(Vec::new());
@@ -294,9 +298,13 @@ impl Game {
 
     /// Plays the given interleaving with the player's choice of protection, and shows all of it.
     pub fn try_choice(self) {
+        self.revealed.set(None);
+        self.play_choice();
+    }
+
+    fn play_choice(self) {
         let spec = self.chosen.get_untracked();
         self.tried.set(spec.clone());
-        self.revealed.set(None);
         self.refutation.set_value(None);
         self.play(spec);
     }
@@ -371,7 +379,7 @@ impl Game {
         self.play(with_choice(spec, point.unwrap_or_else(wake)));
     }
 
-    /// Replaces the current run with a new one.
+    /// Replaces the current run with a new one, and deletes it.
     fn play(self, spec: Spec) {
         let replaced = self.open_run();
         self.is_busy.set(true);
@@ -385,6 +393,9 @@ impl Game {
             }
             match runs::start(&spec).await {
                 Ok(run) => {
+                    if let Some(id) = self.replay.run.with_untracked(|old| Some(old.as_ref()?.id.clone())) {
+                        spawn_local(runs::discard(id));
+                    }
                     self.offer.set_value(0);
                     self.replay.open(run);
                 }
@@ -402,8 +413,8 @@ impl Game {
         self.is_busy.set(false);
     }
 
-    fn storage_key(self) -> String {
-        self.challenge.with_value(|challenge| format!("challenge/{}", challenge.name))
+    fn address(self) -> String {
+        self.challenge.with_value(|challenge| play_address(&challenge.name))
     }
 }
 

@@ -91,14 +91,14 @@ pub fn Fixing(page: Exercise, about: StoredValue<About>) -> impl IntoView {
 /// Brings back the starter, and then offers the draft that it replaced.
 #[component]
 fn Reset(page: Exercise, about: StoredValue<About>) -> impl IntoView {
-    let replaced = RwSignal::new(None::<String>);
     let is_edited = move || about.with_value(|about| page.text.with(|text| *text != about.starter));
-    let can_undo = move || !is_edited() && replaced.with(Option::is_some);
-    let reset = move || match replaced.get_untracked().filter(|_| untrack(can_undo)) {
-        Some(draft) => page.edit(draft),
-        None => {
-            replaced.set(Some(page.text.get_untracked()));
+    let can_undo = move || !is_edited() && page.saved.with(|saved| saved.before_reset.is_some());
+    let reset = move || {
+        if untrack(is_edited) {
+            page.save(|saved| saved.before_reset = Some(page.text.get_untracked()));
             page.edit(about.with_value(|about| about.starter.clone()));
+        } else if let Some(draft) = page.saved.with_untracked(|saved| saved.before_reset.clone()) {
+            page.edit(draft);
         }
     };
     Button::changing("exercise-reset", text(move || if can_undo() { "Undo reset" } else { "Reset" }))

@@ -11,8 +11,9 @@ use serde::{Deserialize, Serialize};
 use crate::client::exercises;
 use crate::client::transport::Failure;
 use crate::learn::outline::solved_key;
-use crate::platform::browser::{self, StoredList};
+use crate::platform::browser::{self, StoredList, work};
 use crate::playground::shown::Shown;
+use crate::routes::route::EXERCISES;
 
 /// The end of an address that opens the editor.
 const FIX_FRAGMENT: &str = "#fix";
@@ -25,6 +26,8 @@ const POLL_MS: u32 = 700;
 pub struct Saved {
     /// None until the learner edits the starter.
     pub draft: Option<String>,
+    /// The draft that Reset has replaced with the starter.
+    pub before_reset: Option<String>,
     /// The number of hints that are shown.
     pub hints: usize,
     /// The steps so far.
@@ -61,10 +64,6 @@ pub struct Exercise {
     submitted: StoredValue<u64>,
 }
 
-fn storage() -> Option<web_sys::Storage> {
-    window().local_storage().ok()?
-}
-
 impl Exercise {
     pub fn new(name: &str) -> Self {
         Self {
@@ -97,10 +96,13 @@ impl Exercise {
         solved_key(&self.name.get_value())
     }
 
+    fn address(self) -> String {
+        format!("{EXERCISES}/{}", self.name.get_value())
+    }
+
     /// Restores the learner's work, and loads the exercise.
     pub fn open(self) {
-        let stored = storage().and_then(|storage| storage.get_item(&self.key()).ok()?);
-        let mut saved: Saved = stored.and_then(|json| serde_json::from_str(&json).ok()).unwrap_or_default();
+        let mut saved: Saved = work::load(&self.address()).unwrap_or_default();
         saved.is_fixing |= window().location().hash().is_ok_and(|fragment| fragment == FIX_FRAGMENT);
         self.is_solved.set(browser::load_list(StoredList::Solved).contains(&self.key()));
         self.saved.set(saved.clone());
@@ -120,9 +122,7 @@ impl Exercise {
     /// Changes the learner's work. Without storage it lasts until a reload.
     pub fn save(self, change: impl FnOnce(&mut Saved)) {
         self.saved.update(change);
-        if let (Some(storage), Ok(json)) = (storage(), self.saved.with_untracked(serde_json::to_string)) {
-            let _ = storage.set_item(&self.key(), &json);
-        }
+        self.saved.with_untracked(|saved| work::save(&self.address(), saved));
     }
 
     pub fn edit(self, text: String) {

@@ -34,7 +34,7 @@ pub fn choices(page: Investigation) -> AnyView {
         }
     };
     let buttons = page.incident.choices.iter().copied().map(button).each();
-    view! { <section class="panel incident-choices"><h2>{QUESTION}</h2>{buttons}<p class="quiet">{RULES}</p></section> }
+    view! { <section class="panel incident-choices" on:click:capture=browser::ignore_double_click><h2>{QUESTION}</h2>{buttons}<p class="quiet">{RULES}</p></section> }
         .into_any()
 }
 

@@ -24,6 +24,8 @@ const FIELD: &str = "incident-sql";
 pub struct Console {
     page: Investigation,
     sql: RwSignal<String>,
+    /// The query that `response` answers.
+    sent: RwSignal<String>,
     is_running: RwSignal<bool>,
     pub response: RwSignal<Option<Result<QueryResult, Failure>>>,
 }
@@ -36,43 +38,55 @@ impl Console {
         }
         self.is_running.set(true);
         let Investigation { incident, index, seed, .. } = self.page;
+        let sql = self.sql.get_untracked();
         spawn_local(async move {
             let response =
-                incidents::query(incident, index.get_untracked(), seed, purpose, self.sql.get_untracked())
-                    .await;
+                incidents::query(incident, index.get_untracked(), seed, purpose, sql.clone()).await;
             if let Ok(result @ QueryResult { grade: Some(grade), .. }) = &response
                 && self.page.work.with_untracked(|work| work.answer.is_none())
             {
                 self.page.save(|work| {
                     work.query_tries += 1;
-                    work.answer = grade.is_right().then(|| result.clone());
+                    if grade.is_right() {
+                        work.answer = Some(result.clone());
+                        work.answer_sql = Some(sql.clone());
+                    }
                 });
             }
+            self.sent.set(sql);
             self.response.set(Some(response));
             self.is_running.set(false);
         });
     }
 
+    /// Whether the learner has edited the query since it was sent (tracked).
+    pub fn is_stale(self) -> bool {
+        self.sql.with(|sql| self.sent.with(|sent| sent != sql))
+    }
+
+    /// The last error. Its place belongs to the text that was sent, so an edit removes it.
     fn failure(self) -> Option<Failure> {
+        if self.is_stale() {
+            return None;
+        }
         self.response.with(|response| response.as_ref()?.as_ref().err().cloned())
     }
 
     fn edit(self, sql: String) {
         self.page.save(|work| work.sql = Some(sql.clone()));
         self.sql.set(sql);
-        // An error's place belongs to the text that was sent.
-        if untrack(|| self.failure()).is_some() {
-            self.response.set(None);
-        }
     }
 }
 
 /// Renders the editor. Once a seed's case is solved, the editor also takes the answer to "Who else was hit?".
 pub fn panel(page: Investigation, file: &CaseFile) -> AnyView {
-    let (sql, answer) = page.work.with_untracked(|work| (work.sql.clone(), work.answer.clone()));
+    let work = page.work.get_untracked();
+    let sql = work.sql.unwrap_or_else(|| first_query(page.incident.scope, &file.ticket));
+    let answer = if work.answer_sql.as_ref() == Some(&sql) { work.answer } else { None };
     let console = Console {
         page,
-        sql: RwSignal::new(sql.unwrap_or_else(|| first_query(page.incident.scope, &file.ticket))),
+        sent: RwSignal::new(sql.clone()),
+        sql: RwSignal::new(sql),
         is_running: RwSignal::new(false),
         response: RwSignal::new(answer.map(Ok)),
     };

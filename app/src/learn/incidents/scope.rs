@@ -9,6 +9,7 @@ use super::state::Investigation;
 use crate::client::incidents::Purpose;
 use crate::pictures::step_view::with_code;
 use crate::platform::reactive::{piece, piece_when};
+use crate::testids;
 use crate::ui::highlight;
 use crate::ui::widgets::Button;
 
@@ -38,9 +39,13 @@ pub fn verdict(page: Investigation, console: Console, tables: Tables) -> AnyView
         let healthy = surplus.and_then(|name| healthy_rows(page.incident, &tables, name));
         let sentence = scope_verdict(page.incident.scope, &grade, tries, healthy.is_some());
         let (is_right, tries) = (grade.is_right().to_string(), tries.to_string());
+        let earlier = piece_when(
+            move || console.is_stale(),
+            || view! { <span class="earlier-run" data-testid=testids::EARLIER_RUN>"With your earlier query: "</span> },
+        );
         Some(view! {
             <div class="incident-verdict" data-testid="incident-scope-verdict" data-solved=is_right data-tries=tries>
-                <div><b>{sentence}</b>{healthy}</div>
+                <div>{earlier}<b>{sentence}</b>{healthy}</div>
             </div>
         })
     })

@@ -4,12 +4,12 @@ use leptos::prelude::*;
 use leptos::task::spawn_local;
 use model::shop::incidents::{Attempt, CASE_KEY, Case, CaseFile, Choice, Incident, SEED_KEY, Seed, Solution};
 
-use super::work::Work;
+use super::work::{CaseShop, Work};
 use crate::client::incidents;
 use crate::client::transport::Failure;
 use crate::labs::state::draft::encode;
 use crate::learn::path::{Track, progress};
-use crate::platform::browser;
+use crate::platform::browser::{self, work};
 use crate::platform::reactive::effect;
 use crate::platform::static_site::StaticSite;
 use crate::routes::address::{self, Pairs};
@@ -42,11 +42,17 @@ pub struct Investigation {
 }
 
 impl Investigation {
-    /// Loads a case in the browser. Without an index it takes the stored one or draws one, and puts that into the address for a reload.
+    /// Loads a case in the browser. Without an index it resumes the shop that was opened last, or else draws a case,
+    /// and puts that into the address for a reload.
     pub fn start(incident: &'static Incident, index: Option<usize>, seed: Option<Seed>) -> Self {
         let has_server = StaticSite::current().is_none();
-        let seed = if index.is_none() { seed.or(Some(Seed::FIRST)) } else { seed };
         let seed = seed.filter(|_| has_server);
+        let resumed = if index.is_none() { latest_shop(incident, seed) } else { None };
+        let seed = match (index, resumed) {
+            (Some(_), _) => seed,
+            (None, Some(shop)) => shop.seed,
+            (None, None) => seed.or(has_server.then_some(Seed::FIRST)),
+        };
         let work = RwSignal::new(Work::default());
         let page = Self {
             incident,
@@ -63,16 +69,9 @@ impl Investigation {
             query: StoredValue::new(address::query()),
         };
         effect(move || {
-            let number = seed.map(|seed| seed.to_string());
-            let is_of_page = |(case, seed): &(usize, Option<String>)| {
-                *case < incident.cases.len() && index.is_none_or(|index| index == *case) && *seed == number
-            };
-            let stored = Work::load(incident.name).filter(|work| is_of_page(&work.shop));
-            let fresh = || Work {
-                shop: (index.unwrap_or_else(|| draw_case(incident)), number.clone()),
-                ..Work::default()
-            };
-            page.resume(stored.unwrap_or_else(fresh));
+            let known = index.or(resumed.map(|shop| shop.index));
+            page.index.set(known.unwrap_or_else(|| draw_case(incident)));
+            untrack(|| page.resume());
             if index.is_none() {
                 browser::replace_address(
                     &[browser::path(), page.query_of(page.index.get_untracked(), seed)].concat(),
@@ -83,20 +82,25 @@ impl Investigation {
         page
     }
 
-    fn resume(self, work: Work) {
+    fn shop(self) -> CaseShop {
+        CaseShop { index: self.index.get_untracked(), seed: self.seed }
+    }
+
+    fn resume(self) {
+        self.shop().open(self.incident);
+        let work: Work = work::load(&self.shop().address(self.incident)).unwrap_or_default();
         let choice = |name: &str| self.incident.choices.iter().copied().find(|choice| choice.name == name);
         let latest = work.latest.clone();
         self.latest.set(
             latest.and_then(|(name, attempt)| Some(Deployment::Graded(choice(&name)?, Box::new(attempt)))),
         );
-        self.index.set(work.shop.0);
         self.work.set(work);
     }
 
     /// Changes the learner's work, and stores it.
     pub fn save(self, change: impl FnOnce(&mut Work)) {
         self.work.update(change);
-        self.work.with_untracked(|work| work.save(self.incident.name));
+        self.work.with_untracked(|done| work::save(&self.shop().address(self.incident), done));
     }
 
     pub fn load(self) {
@@ -176,6 +180,11 @@ impl Investigation {
         pairs.extend(seed.map(|seed| (SEED_KEY.to_owned(), seed.to_string())));
         encode(&pairs)
     }
+}
+
+/// The shop that the learner has opened last, among those with this seed if one is given.
+fn latest_shop(incident: &Incident, seed: Option<Seed>) -> Option<CaseShop> {
+    CaseShop::opened(incident).into_iter().find(|shop| seed.is_none() || shop.seed == seed)
 }
 
 /// Draws the index of a case whose cause the learner's track has taught.

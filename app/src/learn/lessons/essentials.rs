@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 
-use super::{PAGE, Summary, Topic, TopicRow, duration, ending};
+use super::{Summary, Topic, TopicRow, duration, ending};
 use crate::frame::set_title;
 use crate::learn::lesson::finished_of;
 use crate::learn::path::progress::Progress;
@@ -66,7 +66,7 @@ pub(super) fn page(path: LearningPath, progress: Progress) -> AnyView {
             </section>
             {ending}
             <p class="reference-links" data-testid="essentials-labs">"Change every setting in a lab:"{labs}</p>
-            <p class="reference-links">{SHARED}<a href=PAGE data-testid="path-full">{content::FULL}</a></p>
+            <p class="reference-links">{SHARED}<a href=Track::Full.switch_address() data-testid="path-full">{content::FULL}</a></p>
         </div>
     }
     .into_any()

@@ -140,7 +140,7 @@ pub fn scene_guide(name: Memo<&'static str>, is_finished: impl Fn() -> bool + 's
 pub fn resume() -> AnyView {
     let (path, progress) = (embedded::read::<LearningPath>().unwrap_or_default(), Progress::stored());
     let link = piece(move || {
-        let path = progress.track().select(&path);
+        let path = Track::current().select(&path);
         let step = progress.open_step(&path).filter(|_| !progress.is_empty())?;
         Some(
             view! { <a class="button path-next" href=step.address() data-testid="path-next">{resume_text(&step.title)}</a> },

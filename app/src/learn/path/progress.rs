@@ -1,17 +1,22 @@
 //! Reads and resets this browser's progress on the learning path.
 
 use leptos::prelude::*;
-use model::shop::incidents::INCIDENTS;
 
-use super::{Kind, LearningPath, PathStep, Track};
+use super::{Kind, LearningPath, PathStep};
 use crate::learn::incidents;
 use crate::learn::outline::solved_key;
-use crate::platform::browser::{self, StoredList};
+use crate::platform::browser::{self, StoredList, work};
 use crate::platform::embedded;
 use crate::platform::reactive::effect;
+use crate::playground;
 
 /// The storage key of the address of the step that was visited last.
 const VISITED: &str = "path-visited";
+
+/// The label of a button that calls [`reset`].
+pub const RESET: &str = "Reset my progress";
+const RESET_QUESTION: &str = "Delete your progress, and your answers to all lessons, challenges, exercises and \
+    incidents? This cannot be undone.";
 
 /// The completed lessons and tasks, and the place at which the learner stopped.
 #[derive(Clone, Copy, Default)]
@@ -25,6 +30,26 @@ pub(crate) struct Progress {
 pub fn visit(step: &PathStep) {
     let address = step.address();
     effect(move || browser::save_text(VISITED, &address));
+}
+
+/// The address of the step that was visited last.
+pub fn visited() -> Option<String> {
+    browser::load_text(VISITED).filter(|address| !address.is_empty())
+}
+
+/// Asks the learner, and then deletes their progress and their work. Returns whether they have agreed.
+pub fn reset() -> bool {
+    if !browser::confirm(RESET_QUESTION) {
+        return false;
+    }
+    browser::save_list(StoredList::Lessons, &[]);
+    browser::save_list(StoredList::Solved, &[]);
+    browser::remove_text(VISITED);
+    // The playground's script may be the user's own code, which is no answer to a task.
+    for address in work::addresses().iter().filter(|address| *address != playground::PAGE) {
+        work::remove(address);
+    }
+    true
 }
 
 /// Stores that a scene was played to its last side.
@@ -122,11 +147,6 @@ impl Progress {
             && self.visited.with(Option::is_none)
     }
 
-    /// The track on which the learner was last.
-    pub fn track(self) -> Track {
-        Track::of_address(&self.visited.get().unwrap_or_default())
-    }
-
     /// Whether the learner has finished a step of this path, or stopped at one.
     pub fn has_begun(self, path: &LearningPath) -> bool {
         let visited = self.visited.get();
@@ -138,19 +158,16 @@ impl Progress {
         path.resume(self.visited.get().as_deref(), |step| self.is_done(step))
     }
 
+    /// Calls [`reset`], and shows its result.
     pub fn reset(self) {
-        browser::save_list(StoredList::Lessons, &[]);
-        browser::save_list(StoredList::Solved, &[]);
-        browser::save_text(VISITED, "");
-        for incident in &INCIDENTS {
-            browser::save_text(&incidents::solved_key(incident.name), "");
+        if reset() {
+            self.load();
         }
-        self.load();
     }
 
     fn load(self) {
         self.lessons.set(browser::load_list(StoredList::Lessons));
         self.tasks.set(browser::load_list(StoredList::Solved));
-        self.visited.set(browser::load_text(VISITED).filter(|address| !address.is_empty()));
+        self.visited.set(visited());
     }
 }

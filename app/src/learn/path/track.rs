@@ -8,6 +8,9 @@ use crate::learn::lessons;
 use crate::platform::browser;
 use crate::routes::address;
 
+/// The storage key of the track that the learner has chosen.
+const CHOSEN: &str = "path-track";
+
 /// Which steps of the path a learner takes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) enum Track {
@@ -17,9 +20,27 @@ pub(crate) enum Track {
 }
 
 impl Track {
-    /// The track that the page's address names, or else the full one.
+    /// The track that the page's address names, or else the one that the learner has chosen, or else the full one.
     pub fn current() -> Self {
-        Self::in_address().unwrap_or_default()
+        Self::in_address().or_else(Self::chosen).unwrap_or_default()
+    }
+
+    /// The track that this browser has stored; none on the server.
+    pub fn chosen() -> Option<Self> {
+        browser::load_text(CHOSEN).as_deref().map(Self::named)
+    }
+
+    /// Makes this the track of all pages whose address names none.
+    pub fn choose(self) {
+        browser::save_text(CHOSEN, self.name());
+    }
+
+    /// Chooses the track that the page's address names, if it names one.
+    #[cfg(feature = "hydrate")]
+    pub fn follow_address() {
+        if let Some(track) = Self::in_address() {
+            track.choose();
+        }
     }
 
     /// The track that the page's address names. The browser reads its own address, since a static host ignores a query.
@@ -70,6 +91,11 @@ impl Track {
     /// The address of the list of this track's steps.
     pub fn overview(self) -> String {
         self.address(lessons::PAGE)
+    }
+
+    /// The address of the list of this track's steps, for a learner who is on the other track.
+    pub fn switch_address(self) -> String {
+        format!("{}?{PATH_KEY}={}", lessons::PAGE, self.name())
     }
 
     /// Whether this track teaches the failure that a scene plays.

@@ -24,15 +24,41 @@ impl StoredList {
     }
 }
 
-/// Reads a value from local storage.
-pub fn load_text(key: &str) -> Option<String> {
-    window().local_storage().ok()??.get_item(key).ok()?
+/// The browser's local storage; none on the server, or if the browser forbids it.
+fn local() -> Option<web_sys::Storage> {
+    if cfg!(feature = "hydrate") { window().local_storage().ok()? } else { None }
 }
 
-/// Writes a value to local storage. Without storage the page shows no progress, and everything else works.
+/// This tab's session storage; none on the server, or if the browser forbids it.
+fn of_tab() -> Option<web_sys::Storage> {
+    if cfg!(feature = "hydrate") { window().session_storage().ok()? } else { None }
+}
+
+fn keys(storage: &web_sys::Storage) -> Vec<String> {
+    (0..storage.length().unwrap_or(0)).filter_map(|index| storage.key(index).ok()?).collect()
+}
+
+/// The keys in local storage.
+pub fn stored_keys() -> Vec<String> {
+    local().as_ref().map(keys).unwrap_or_default()
+}
+
+/// Reads a value from local storage.
+pub fn load_text(key: &str) -> Option<String> {
+    local()?.get_item(key).ok()?
+}
+
+/// Writes a value to local storage. If the storage is full or forbidden, the value lasts only as long as the page.
 pub fn save_text(key: &str, text: &str) {
-    if let Ok(Some(storage)) = window().local_storage() {
+    if let Some(storage) = local() {
         let _ = storage.set_item(key, text);
+    }
+}
+
+/// Removes a value from local storage.
+pub fn remove_text(key: &str) {
+    if let Some(storage) = local() {
+        let _ = storage.remove_item(key);
     }
 }
 
@@ -56,14 +82,26 @@ pub fn remember(list: StoredList, name: &str) {
     }
 }
 
+/// The keys in this tab's session storage.
+pub fn keys_of_tab() -> Vec<String> {
+    of_tab().as_ref().map(keys).unwrap_or_default()
+}
+
 /// Reads a value from this tab's session storage.
 pub fn load_from_tab(name: &str) -> Option<String> {
-    window().session_storage().ok()??.get_item(name).ok()?
+    of_tab()?.get_item(name).ok()?
 }
 
 /// Writes a value to this tab's session storage, if the browser allows it.
 pub fn save_in_tab(name: &str, text: &str) {
-    if let Ok(Some(storage)) = window().session_storage() {
+    if let Some(storage) = of_tab() {
         let _ = storage.set_item(name, text);
+    }
+}
+
+/// Removes a value from this tab's session storage.
+pub fn remove_from_tab(name: &str) {
+    if let Some(storage) = of_tab() {
+        let _ = storage.remove_item(name);
     }
 }
