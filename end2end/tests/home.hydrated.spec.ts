@@ -54,6 +54,20 @@ test('a hidden or paused page leaves its shop, and then starts another', async (
   await started(page, () => lab.at('home-pause').click());
 });
 
+test("after Pause the button opens a new shop, and leaves the tab's older one as it is", async ({ lab, page, request }) => {
+  await lab.open('/dashboard?orders_per_s=0');
+  await isLive(page);
+  const older = await systemPath(page);
+  await started(page, () => lab.open('/'));
+  await lab.at('home-pause').click();
+  await expect(lab.at('open-dashboard')).toHaveText('Open a new shop');
+  await lab.at('open-dashboard').click();
+  await isLive(page);
+  expect(await systemPath(page)).not.toBe(older);
+  expect((await (await request.get(older)).json()).traffic).toMatchObject({ orders_per_s: 0, random_faults: false });
+  await request.delete(older);
+});
+
 test('without websockets the recording shows, and the button works', async ({ lab, page }) => {
   await page.routeWebSocket(/feed/, (socket) => socket.close());
   await showsRecording(lab);

@@ -52,10 +52,14 @@ pub fn show() -> AnyView {
         open: Callback::new(drop),
     };
     let address = move || [PAGE, &encode(&status.setup.get().pairs())].concat();
+    let label = text(move || match connection.phase.get() {
+        Phase::Waiting | Phase::Gone(_) => "Open a new shop",
+        _ => "Open this shop",
+    });
     let pause = Button::changing("home-pause", text(move || if is_paused.get() { "Go on" } else { "Pause" }));
     view! {
         <a class="button primary home-open" href=text(address) data-testid=crate::testids::OPEN_DASHBOARD on:click=move |event| keep(shop, &event, untrack(address))>
-            "Open this shop"
+            {label}
         </a>
         <section class="home-shop panel" aria-label="A live shop" data-testid="home-shop" data-phase=text(move || connection.phase.with(Phase::name))>
             <div class="home-try" class:is-damaged=flag(move || twice() > 0)>
@@ -132,14 +136,21 @@ fn run_while(shop: Shop, is_wanted: Memo<bool>) {
     });
 }
 
-/// Makes the shop this tab's, and opens it. If that fails, the address still gives a shop with the same settings.
+/// Makes the shop this tab's, and opens it. If it has stopped, the address starts a new shop with the same settings.
 fn keep(shop: Shop, event: &web_sys::MouseEvent, address: String) {
-    let wants_other_tab = event.ctrl_key() || event.meta_key() || event.shift_key();
-    let is_kept = !wants_other_tab && untrack(|| shop.connection.is_running());
-    let Some(id) = shop.connection.id.get_untracked().filter(|_| is_kept) else { return };
+    if event.ctrl_key() || event.meta_key() || event.shift_key() {
+        return;
+    }
     event.prevent_default();
+    let running =
+        if untrack(|| shop.connection.is_running()) { shop.connection.id.get_untracked() } else { None };
     spawn_local(async move {
-        if shops::keep(&id).await.is_ok() {
+        // The tab's older shop is given up in any case, or the address would overwrite its settings.
+        browser::remove_text(storage::SHOP);
+        browser::remove_from_tab(storage::TAB_SHOP);
+        if let Some(id) = running
+            && shops::keep(&id).await.is_ok()
+        {
             storage::set(storage::SHOP, &id);
             browser::save_in_tab(storage::TAB_SHOP, &id);
         }
