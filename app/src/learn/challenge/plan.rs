@@ -163,10 +163,9 @@ fn step(planned: &Planned, taken: &[&Entry], is_retry: bool, cursor_id: Option<S
         _ => planned.statements.clone(),
     };
     let statement = |fragments: Vec<(Weight, String)>| {
-        let whole: String = fragments.iter().map(|(_, sql)| sql.as_str()).collect();
         let fragment = |(weight, sql): (Weight, String)| view! { <span class=weight.class()>{sql}</span> };
         let fragments = fragments.into_iter().map(fragment).each();
-        view! { <code title=whole>{fragments}</code> }
+        view! { <code>{fragments}</code> }
     };
     let text = planned_text(&planned.label, planned.table.as_deref());
     let result = result_text(taken).map(|result| view! { <b>{is_retry.then_some("retry: ")}{result}</b> });
