@@ -1,5 +1,6 @@
 //! Renders the header and footer around every page.
 
+pub mod clicker;
 mod header;
 pub(crate) mod keys;
 mod location;

@@ -1,5 +1,6 @@
 //! Renders the list of labs on the server.
 
+mod clicker;
 pub(crate) mod compare;
 mod controls;
 #[cfg(feature = "ssr")]

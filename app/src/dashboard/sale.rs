@@ -1,18 +1,18 @@
 //! Runs a flash sale and shows who holds its tickets.
 
 pub(crate) mod buy;
+mod control;
 mod simulated;
 
-use std::ops::RangeInclusive;
-
 use leptos::prelude::*;
-use model::shop::{Action, Protection, Protections, SALE_PAYMENT_CHECK_MS_DEFAULT, Sale, Stock, TICKETS};
+use model::shop::{Action, SALE_PAYMENT_CHECK_MS_DEFAULT, Sale, Stock, TICKETS};
 
-use super::state::{Layout, LiveStatus, Measurements, Shop, ShopConnection};
-use super::text::{self, CLOSE, number_in, protections};
+pub use self::control::SaleControl;
+use super::state::{Layout, LiveStatus, Measurements, ShopConnection};
+use super::text::{self, CLOSE, protections};
 use super::{banners, session, testids};
 use crate::platform::browser;
-use crate::platform::reactive::{Each, effect, flag, piece, piece_when, text};
+use crate::platform::reactive::{Each, flag, piece, piece_when, text};
 use crate::ui::units::count;
 use crate::ui::widgets::Button;
 
@@ -84,22 +84,15 @@ pub fn open(layout: Layout) {
 }
 
 /// Renders the flash sale, with controls for its owner and a Buy button for guests.
-pub fn panel(shop: Shop) -> AnyView {
+pub fn panel(control: SaleControl) -> AnyView {
+    let shop = control.shop;
     let payment_check_ms = move || {
         shop.status
             .sale
             .with(|sale| sale.as_ref().map_or(SALE_PAYMENT_CHECK_MS_DEFAULT, |sale| sale.payment_check_ms))
     };
-    let close = move || {
-        shop.layout.close_sale();
-        if shop.status.sale.with_untracked(Option::is_some) {
-            shop.commands.act(Action::EndSale {});
-        }
-    };
     let can_close = flag(move || shop.connection.can_control() || shop.status.sale.with(Option::is_none));
-    // On the projector, the teacher decides when the room learns why.
-    let is_revealed = RwSignal::new(false);
-    let is_explained = Signal::derive(move || is_revealed.get() || !shop.layout.is_presenting.get());
+    let is_explained = Signal::derive(move || control.is_explained());
     let conditions = move || {
         if !is_explained.get() {
             return String::new();
@@ -112,9 +105,9 @@ pub fn panel(shop: Shop) -> AnyView {
         _ => "countdown",
     };
     let explain = move || {
-        Button::new("sale-explain", "Explain")
+        Button::new("sale-explain", control::EXPLAIN)
             .class("button quiet-button dash-explain")
-            .on_press(move || is_revealed.set(true))
+            .on_press(move || control.explain())
     };
     view! {
         <section class="dash-sale panel" id=testids::SALE aria-labelledby="sale-title" data-testid=testids::SALE data-state=text(state)>
@@ -122,24 +115,27 @@ pub fn panel(shop: Shop) -> AnyView {
                 <h2 id="sale-title">{text::FLASH_SALE}</h2>
                 <p class="quiet">{text(conditions)}</p>
                 {piece_when(move || !is_explained.get(), explain)}
-                {Button::new(testids::SALE_CLOSE, CLOSE).class("button quiet-button").enabled(can_close).on_press(close)}
+                {Button::new(testids::SALE_CLOSE, CLOSE).class("button quiet-button").enabled(can_close).on_press(move || control.close())}
             </div>
             <div class="dash-sale-stage">{board(shop.status, shop.measurements, is_explained)}{invitation(shop.connection, shop.status)}</div>
-            {piece_when(move || shop.connection.can_control(), move || controls(shop, is_explained))}
+            {piece_when(move || shop.connection.can_control(), move || untrack(|| controls(control)))}
             {piece_when(move || shop.connection.is_running() && !shop.connection.can_control(), move || buy::form(shop.connection, shop.status))}
         </section>
     }
     .into_any()
 }
 
-/// The countdown or the result, and the holders. `is_explained` adds the cause of an oversell.
-pub fn board(status: LiveStatus, measurements: Measurements, is_explained: Signal<bool>) -> AnyView {
-    let seconds = Memo::new(move |_| countdown(status));
-    let headline = move || match (seconds.get(), status.sale.get()) {
+/// The countdown or the result (tracked).
+fn headline(status: LiveStatus) -> String {
+    match (countdown(status), status.sale.get()) {
         (_, None) => "Few tickets, and everyone presses Buy at once".to_owned(),
         (0, Some(sale)) => headline_text(sale.sold, sale.tickets, status.tickets_left.get()),
         (seconds, Some(sale)) => opens_in(sale.tickets, seconds),
-    };
+    }
+}
+
+/// Renders the headline and the holders. `is_explained` adds the cause of an oversell.
+pub fn board(status: LiveStatus, measurements: Measurements, is_explained: Signal<bool>) -> AnyView {
     let stock = move || {
         let (sale, left) = status.sale.get().zip(status.tickets_left.get())?;
         // A restock also leaves more than expected, so the audit must agree.
@@ -148,7 +144,7 @@ pub fn board(status: LiveStatus, measurements: Measurements, is_explained: Signa
     };
     view! {
         <div class="dash-board" class:is-oversold=flag(move || is_oversold(status))>
-            <p class="dash-headline" role="status" data-testid=testids::SALE_HEADLINE>{text(headline)}</p>
+            <p class="dash-headline" role="status" data-testid=testids::SALE_HEADLINE>{text(move || headline(status))}</p>
             <p class="dash-stock" data-testid="sale-stock">{text(move || stock().unwrap_or_default())}</p>
             <ol class="dash-holders" tabindex="0" aria-label="Ticket holders" data-testid=testids::SALE_HOLDERS>
                 {piece(move || status.sale.get().map(seats).unwrap_or_default())}
@@ -173,42 +169,12 @@ fn seats(Sale { tickets, holders, .. }: Sale) -> Vec<AnyView> {
     (0..holders.len().max(tickets as usize)).map(seat).each()
 }
 
-fn controls(shop: Shop, is_explained: Signal<bool>) -> AnyView {
-    let tickets = RwSignal::new(TICKETS_DEFAULT.to_string());
-    let (guests, is_edited) = (class_fact(shop.status, "data-guests"), StoredValue::new(false));
-    effect(move || {
-        let proposed = tickets_for(guests.get().and_then(|guests| guests.parse().ok()));
-        if !is_edited.get_value() {
-            tickets.set(proposed.to_string());
-        }
-    });
-    let edit = move |event| {
-        is_edited.set_value(true);
-        tickets.set(event_target_value(&event));
-    };
-    let start = move || {
-        let Some(tickets) = tickets.get_untracked().parse().ok().filter(|count| TICKETS.contains(count))
-        else {
-            return shop.connection.report_problem(bad_tickets(&TICKETS));
-        };
-        shop.layout.open_sale();
-        shop.commands.act(sale_of(tickets));
-    };
-    let label =
-        text(move || if shop.status.sale.with(Option::is_some) { "Run again" } else { "Start countdown" });
-    let is_protected = move || shop.status.is_safe(Protection::Stock);
-    let other_label = text(move || match (is_protected(), is_explained.get()) {
-        (true, _) => "Run without locking",
-        (false, true) => "Run with optimistic locking",
-        (false, false) => "Run with the fix",
-    });
-    let switch_and_start = move || {
-        shop.commands.switch(
-            Protection::Stock,
-            if untrack(is_protected) { Protections::OFF } else { Protections::ON },
-        );
-        start();
-    };
+fn controls(control: SaleControl) -> AnyView {
+    let SaleControl { shop, buyers, .. } = control;
+    let start = Button::changing(testids::SALE_START, text(move || control.start_label())).primary();
+    let switch = Button::changing(testids::SALE_PROTECT, text(move || control.switch_label()));
+    let simulate =
+        Button::changing("sale-simulate", text(simulated::label)).enabled(flag(move || buyers.can_join()));
     view! {
         <div class="dash-sale-controls">
             <label for=testids::SALE_TICKETS>"Tickets"</label>
@@ -218,13 +184,13 @@ fn controls(shop: Shop, is_explained: Signal<bool>) -> AnyView {
                 data-testid=testids::SALE_TICKETS
                 min=TICKETS.start().to_string()
                 max=TICKETS.end().to_string()
-                value=tickets.get_untracked()
-                prop:value=text(move || tickets.get())
-                on:input=edit
+                value=control.tickets()
+                prop:value=text(move || control.tickets())
+                on:input=move |event| control.edit_tickets(event_target_value(&event))
             />
-            {Button::changing(testids::SALE_START, label).primary().on_press(start)}
-            {Button::changing(testids::SALE_PROTECT, other_label).on_press(switch_and_start)}
-            {simulated::button(shop.connection, shop.status)}
+            {start.on_press(move || control.start())}
+            {switch.on_press(move || control.switch_and_start())}
+            {simulate.on_press(move || buyers.join())}
             <a href=text(move || banners::buy_address(shop.connection)) target="_blank">"Open the Buy page"</a>
         </div>
     }
@@ -274,11 +240,6 @@ fn wrong_stock(left: u64) -> String {
 /// The caption of the QR code, with the way in for a laptop.
 fn scan_or_open(address: &str, code: &str) -> String {
     format!("{SCAN}, or open {address} and enter {code}")
-}
-
-/// The error for an invalid number of tickets.
-fn bad_tickets(range: &RangeInclusive<u64>) -> String {
-    format!("The number of tickets must be {}.", number_in(range))
 }
 
 #[cfg(test)]

@@ -116,6 +116,8 @@ fn CompareBody(board: Comparison, catalog: CatalogHandle) -> impl IntoView {
         board.keep_address();
     }
     board.sync_clock();
+    let is_idle = move || board.contenders.with(Vec::is_empty) && !board.is_busy();
+    super::clicker::offer_run(is_idle, move || board.run());
     // A presentation hides the form and starts at the top.
     effect(move || {
         if board.presenting.get() {

@@ -82,6 +82,7 @@ fn RunBody(shown: EmbeddedRun, catalog: CatalogHandle) -> impl IntoView {
     }
     start_feed(replay);
     start_explanation(replay);
+    crate::frame::clicker::offer(super::clicker::after_run);
     following::follow_presenter(move |look| replay.look_like(look));
     let facts = facts.into_iter().map(|(label, value)| {
         view! {

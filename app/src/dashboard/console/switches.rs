@@ -152,15 +152,16 @@ pub fn random_faults(status: LiveStatus, commands: Commands) -> AnyView {
 }
 
 /// The buffer is a stricter version check, so the plain check remains when it is switched off.
+pub fn flip_buffer(status: LiveStatus, commands: Commands) {
+    let is_on = untrack(|| status.protections().ordering == Ordering::Buffer);
+    let ordering = Some(if is_on { Ordering::VersionCheck } else { Ordering::Buffer });
+    commands.set_protections(ProtectionsPatch { ordering, ..ProtectionsPatch::default() });
+}
+
+/// Renders the buffer's switch.
 pub fn buffer(status: LiveStatus, measurements: Measurements, commands: Commands) -> AnyView {
     let is_on = move || status.protections().ordering == Ordering::Buffer;
-    let flip = move || {
-        let patch = ProtectionsPatch {
-            ordering: Some(if untrack(is_on) { Ordering::VersionCheck } else { Ordering::Buffer }),
-            ..ProtectionsPatch::default()
-        };
-        commands.set_protections(patch);
-    };
+    let flip = move || flip_buffer(status, commands);
     let toggle = Toggle {
         testid: testids::BUFFER.to_owned(),
         label: protections::BUFFER,

@@ -7,41 +7,57 @@ use model::shop::OrderRequest;
 use super::countdown;
 use crate::client::shops;
 use crate::dashboard::state::{LiveStatus, ShopConnection};
-use crate::platform::reactive::{flag, text};
-use crate::ui::widgets::Button;
 
 /// More buyers than a sale has tickets by default.
 const BUYERS: u64 = 8;
 /// The status of an order that lost the race for a ticket.
 const CONFLICT: u16 = 409;
 
-/// Renders the button, which works once in each sale.
-pub fn button(connection: ShopConnection, status: LiveStatus) -> AnyView {
-    let sale =
-        move || status.sale.with(|sale| sale.as_ref().map(|sale| (sale.product.clone(), sale.opens_at_ms)));
-    let joined_sale = RwSignal::new(None::<(String, u64)>);
-    let buy = move || {
-        let (Some(id), Some((product, _))) = (connection.id.get_untracked(), untrack(sale)) else { return };
-        joined_sale.set(untrack(sale));
+/// The buyers, who can join each sale once. Copies share them.
+#[derive(Clone, Copy)]
+pub struct SimulatedBuyers {
+    connection: ShopConnection,
+    status: LiveStatus,
+    /// The product and the opening time of the sale that they last joined.
+    joined_sale: RwSignal<Option<(String, u64)>>,
+}
+
+impl SimulatedBuyers {
+    pub fn new(connection: ShopConnection, status: LiveStatus) -> Self {
+        Self { connection, status, joined_sale: RwSignal::new(None) }
+    }
+
+    /// Whether a sale is open that they have not joined (tracked).
+    pub fn can_join(self) -> bool {
+        self.sale().is_some() && countdown(self.status) == 0 && self.joined_sale.get() != self.sale()
+    }
+
+    pub fn join(self) {
+        let Some(id) = self.connection.id.get_untracked() else { return };
+        let Some((product, opens_at_ms)) = untrack(|| self.sale()) else { return };
+        self.joined_sale.set(Some((product.clone(), opens_at_ms)));
         for number in 1..=BUYERS {
-            let customer = Some(simulated_buyer(number));
-            let (id, order) = (id.clone(), OrderRequest { product: Some(product.clone()), customer });
+            let id = id.clone();
+            let order =
+                OrderRequest { product: Some(product.clone()), customer: Some(simulated_buyer(number)) };
             spawn_local(async move {
                 if let Err(failure) = shops::order(&id, &order).await
                     && failure.status != CONFLICT
                 {
-                    connection.report_problem(failure.detail);
+                    self.connection.report_problem(failure.detail);
                 }
             });
         }
-    };
-    Button::changing("sale-simulate", text(|| add_buyers(BUYERS)))
-        .enabled(flag(move || sale().is_some() && countdown(status) == 0 && joined_sale.get() != sale()))
-        .on_press(buy)
+    }
+
+    fn sale(self) -> Option<(String, u64)> {
+        self.status.sale.with(|sale| sale.as_ref().map(|sale| (sale.product.clone(), sale.opens_at_ms)))
+    }
 }
 
-fn add_buyers(buyers: u64) -> String {
-    format!("Add {buyers} simulated buyers")
+/// The label of the button that adds the buyers.
+pub fn label() -> String {
+    format!("Add {BUYERS} simulated buyers")
 }
 
 /// The name under which a simulated buyer orders.

@@ -7,10 +7,10 @@ use leptos::prelude::*;
 use model::shop::PlayState;
 
 use super::manual::Manual;
-use super::playback::{Pace, Playback};
+use super::playback::{Pace, Playback, TRY_AGAIN};
 use super::route::Stop;
 use super::what_if::{self, WhatIf};
-use super::{NEXT_STEP_KEY, delivery};
+use super::{NEXT_STEP_KEY, clicker, talk};
 use crate::dashboard::stage::{TOOL, head};
 use crate::dashboard::testids;
 use crate::dashboard::text::scenes;
@@ -82,13 +82,9 @@ pub fn primary_button(playback: Playback) -> AnyView {
         let stop = playback.stop.get();
         match next_step(playback, is_on_path) {
             PrimaryStep::Play => stop.scene.button.to_owned(),
-            PrimaryStep::Retry => "Try again".to_owned(),
+            PrimaryStep::Retry => TRY_AGAIN.to_owned(),
             PrimaryStep::Skip => scenes::SKIP.to_owned(),
-            PrimaryStep::Proceed(next) if next.scene != stop.scene => playback.finish_label(next.scene),
-            PrimaryStep::Proceed(next) if stop.side().breaks() && !next.side().breaks() => {
-                fix_with(next.side().label)
-            }
-            PrimaryStep::Proceed(next) => compare_with(next.side().label),
+            PrimaryStep::Proceed(next) => playback.proceed_label(next),
             PrimaryStep::Leave { label, .. } => label,
             PrimaryStep::Finish => "Next: test your own code".to_owned(),
         }
@@ -99,7 +95,7 @@ pub fn primary_button(playback: Playback) -> AnyView {
 
 /// Renders the row below the picture.
 pub fn row(playback: Playback, manual: Manual, what_if: WhatIf) -> AnyView {
-    let (stop, player) = (playback.stop, playback.player);
+    let stop = playback.stop;
     let scene = Memo::new(move |_| stop.get().scene);
     let sides = piece(move || {
         let scene = scene.get();
@@ -107,10 +103,8 @@ pub fn row(playback: Playback, manual: Manual, what_if: WhatIf) -> AnyView {
         let turn = Callback::new(move |index| playback.start(Stop { scene, index }, Pace::Reading));
         switch::of_labels(testids::SCENE_SWITCH, SWITCH, &labels, Arc::new(move || stop.get().index), turn)
     });
-    let position = text(move || match playback.state() {
-        PlayState::Ended => scenes::position(player.sentence() + 1, player.sentence_count()),
-        _ => String::new(),
-    });
+    let back = move || talk::backward(untrack(|| playback.previous_step()));
+    let forward = move || talk::forward(untrack(|| playback.next_step()));
     view! {
         <div class="scene-controls">
             <fieldset disabled=flag(move || !playback.shop.connection.can_control())>
@@ -122,21 +116,23 @@ pub fn row(playback: Playback, manual: Manual, what_if: WhatIf) -> AnyView {
             </fieldset>
             <p class="quiet">{scenes::SIMULATED}</p>
             <div class="scene-clicker">
-                {Button::new("scene-back", head::BACK).class(TOOL).on_press(move || playback.backward())}
-                <span>{position}</span>
-                {Button::new("scene-forward", head::NEXT).class(TOOL).on_press(move || playback.forward())}
+                {Button::new("scene-back", head::BACK).class(TOOL).on_press(back)}
+                <span>{text(move || playback.position())}</span>
+                {Button::new("scene-forward", head::NEXT).class(TOOL).on_press(forward)}
             </div>
         </div>
     }
     .into_any()
 }
 
+/// Handles the page's keys, and offers the steps of its arrow keys to a talk.
 pub fn listen_to_keys(playback: Playback, manual: Manual, what_if: WhatIf) {
+    let offer = move || untrack(|| clicker::current(playback, manual, what_if));
+    clicker::offer_on_shop(playback.shop.connection, offer);
     let (layout, player) = (playback.shop.layout, playback.player);
     let is_on_path = links::is_scene_on_path();
     keys::listen(Rc::new(move |event| {
         let is_racing = untrack(|| manual.control.is_shown());
-        let awaits_race = !is_racing && untrack(|| manual.is_on());
         let is_delivering = untrack(|| manual.delivery.is_shown());
         match event.key().as_str() {
             _ if event.repeat() => return false,
@@ -149,35 +145,16 @@ pub fn listen_to_keys(playback: Playback, manual: Manual, what_if: WhatIf) {
             "1" if is_delivering => manual.delivery.deliver(1),
             "2" if is_delivering => manual.delivery.deliver(2),
             "3" if is_delivering => manual.delivery.deliver(3),
-            // These keys would play the animation, which the starting race would then interrupt.
-            NEXT_STEP_KEY | "ArrowRight" | "ArrowDown" | "PageDown" if awaits_race => {}
-            NEXT_STEP_KEY if is_delivering => delivery::forward(manual.delivery),
-            NEXT_STEP_KEY if is_racing => manual.forward(),
+            NEXT_STEP_KEY if is_delivering || untrack(|| manual.is_on()) => talk::forward(offer().next),
             NEXT_STEP_KEY => take_step(playback, is_on_path),
             // Outside the projector's view these keys scroll.
             "PageDown" | "PageUp" | "ArrowDown" | "ArrowUp" if !layout.is_presenting.get_untracked() => {
                 return false;
             }
-            "ArrowRight" | "ArrowDown" | "PageDown" if is_delivering => delivery::forward(manual.delivery),
-            "ArrowLeft" | "ArrowUp" | "PageUp" if is_delivering => {
-                if layout.is_presenting.get_untracked() {
-                    manual.delivery.start();
-                }
-            }
-            "ArrowRight" | "ArrowDown" | "PageDown" if is_racing => manual.forward(),
-            "ArrowLeft" | "ArrowUp" | "PageUp" if is_racing => manual.control.start(),
-            "ArrowRight" | "ArrowDown" | "PageDown" => playback.forward(),
-            "ArrowLeft" | "ArrowUp" | "PageUp" => playback.backward(),
+            "ArrowRight" | "ArrowDown" | "PageDown" => talk::forward(offer().next),
+            "ArrowLeft" | "ArrowUp" | "PageUp" => talk::backward(offer().previous),
             _ => return false,
         }
         true
     }));
-}
-
-fn fix_with(side: &str) -> String {
-    format!("Fix it: {side}")
-}
-
-fn compare_with(side: &str) -> String {
-    format!("Compare: {side}")
 }

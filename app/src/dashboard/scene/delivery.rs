@@ -16,6 +16,7 @@ use super::route::Stop;
 use crate::dashboard::stage::sentences::status;
 use crate::dashboard::testids;
 use crate::dashboard::text::{race, scenes};
+use crate::frame::clicker::{Control, Offer, Sentence, Step};
 use crate::learn::lesson::opening::SWITCH;
 use crate::pictures::timeline::TimelineView;
 use crate::platform::browser;
@@ -87,38 +88,67 @@ pub fn stage(control: DeliveryControl) -> AnyView {
     .into_any()
 }
 
-/// Takes a clicker's step: through the scene's own order, the same with the fix, and on to the next scene.
-pub fn forward(control: DeliveryControl) {
-    untrack(|| match (control.suggestion(), follow_up(control)) {
-        (Some(version), None | Some(FollowUp::Again)) if control.can_deliver() => control.deliver(version),
-        (_, Some(step)) => take(control, step),
-        _ => {}
-    });
+/// The delivery's offer to a clicker and to the desk.
+pub fn steps(control: DeliveryControl) -> Offer {
+    let Stop { scene, index } = control.playback.stop.get();
+    let event = |version: u8| {
+        let label = button_text(version, control.read(Record::order).contains(&version));
+        Control::new(format!("deliver-{version}"), label, move || control.deliver(version))
+            .enabled(control.can_deliver())
+    };
+    let turn = move |index| control.repeat_on(Stop { scene, index });
+    let sides = Control::sides(scene.sides.iter().map(|side| side.label), index, turn);
+    let verdict = control.ending().map(|ending| verdict_text(ending.view, ending.shipments));
+    Offer {
+        next: next_step(control),
+        previous: if control.can_undo() { Step::back(move || control.undo()) } else { Step::Leave },
+        sentence: Sentence::captioned(verdict, caption(control), tone(control)),
+        controls: VERSIONS.into_iter().map(event).chain(sides).collect(),
+        ..Offer::default()
+    }
 }
 
-fn head(control: DeliveryControl) -> AnyView {
-    let tone = move || match control.ending() {
+/// A clicker's step: through the scene's own order, the same with the fix, and on to the next scene.
+fn next_step(control: DeliveryControl) -> Step {
+    match (control.suggestion(), follow_up(control)) {
+        (Some(version), None | Some(FollowUp::Again)) if control.can_deliver() => {
+            Step::own("Deliver the next event", move || control.deliver(version))
+        }
+        (_, Some(FollowUp::Open(next))) => control.playback.finish_step(next.scene),
+        (_, Some(step)) => Step::own(follow_up_label(control), move || take(control, step)),
+        (_, None) => Step::Wait,
+    }
+}
+
+fn tone(control: DeliveryControl) -> &'static str {
+    match control.ending() {
         Some(ending) if ending.is_broken() => "bad",
         Some(_) if control.is_fixed() => "good",
         _ => "plain",
-    };
+    }
+}
+
+fn follow_up_label(control: DeliveryControl) -> String {
+    match follow_up(control) {
+        Some(FollowUp::Repeat(fix)) => repeat_with(fix.side().label),
+        Some(FollowUp::Open(next)) => control.playback.finish_label(next.scene),
+        _ => "Try another sequence".to_owned(),
+    }
+}
+
+fn head(control: DeliveryControl) -> AnyView {
     let verdict = move |ending: Ending| {
         let sentence = verdict_text(ending.view, ending.shipments);
         view! { <b data-testid="deliver-verdict" data-broken=ending.is_broken().to_string()>{sentence}</b> }
     };
-    let label = move || match follow_up(control) {
-        Some(FollowUp::Repeat(fix)) => repeat_with(fix.side().label),
-        Some(FollowUp::Open(next)) => control.playback.finish_label(next.scene),
-        _ => "Try another sequence".to_owned(),
-    };
     let button = move || {
-        Button::changing("deliver-next", text(label))
+        Button::changing("deliver-next", text(move || follow_up_label(control)))
             .primary()
             .enabled(control.playback.shop.connection.control_flag())
             .on_press(move || untrack(|| follow_up(control)).into_iter().for_each(|step| take(control, step)))
     };
     view! {
-        <div class="shop-head has-steps" data-tone=text(tone)>
+        <div class="shop-head has-steps" data-tone=text(move || tone(control))>
             <p class="shop-sentence" class:has-verdict=flag(move || control.ending().is_some()) aria-live="polite" aria-atomic="true">
                 {piece(move || control.ending().map(verdict))}
                 " "

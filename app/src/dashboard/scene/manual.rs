@@ -12,6 +12,7 @@ use super::route::Stop;
 use crate::dashboard::testids;
 use crate::dashboard::text::race as text_race;
 use crate::dashboard::text::scenes::EDIT;
+use crate::frame::clicker::{Offer, Step};
 use crate::platform::browser;
 use crate::platform::reactive::{effect, piece_when};
 use crate::routes::address;
@@ -118,13 +119,40 @@ impl Manual {
         self.fixed_side().side().protections.stock
     }
 
-    /// Takes a clicker's step: through the order that breaks, the same with the fix, and on to the next scene.
-    pub fn forward(self) {
-        untrack(|| match self.fixed_side().next() {
-            _ if self.control.read(Race::is_running) => self.control.step_in_turn(),
-            _ if self.control.read(race::is_broken) => self.control.start_with(self.fix()),
-            Some(next) if !self.control.read(text_race::can_break) => self.playback.finish(next.scene),
-            _ => self.control.start(),
-        });
+    /// The offer of a race that is shown, or about to be.
+    pub fn race_offer(self) -> Offer {
+        let control = self.control;
+        if !control.is_shown() {
+            return Offer { next: Step::Wait, ..Offer::default() };
+        }
+        let (next, previous) = if control.is_busy() {
+            (Step::Wait, Step::Wait)
+        } else if control.can_undo() {
+            (self.next_step(), Step::back(move || control.undo()))
+        } else {
+            (self.next_step(), Step::Leave)
+        };
+        let mut controls = race::buyer_controls(control);
+        controls.push(race::stock_control(control));
+        Offer { next, previous, sentence: race::sentence(control), controls, ..Offer::default() }
+    }
+
+    /// A clicker's step: through the order that breaks, the same with the fix, and on to the next scene.
+    fn next_step(self) -> Step {
+        let control = self.control;
+        if control.can_step(1) || control.can_step(2) {
+            return Step::own("Step a buyer", move || control.step_in_turn());
+        }
+        if control.read(Race::is_running) {
+            return Step::Wait;
+        }
+        if control.read(race::is_broken) {
+            let fix = self.fix();
+            return Step::own(text_race::repeat_with(fix), move || control.start_with_fix(fix));
+        }
+        match self.fixed_side().next() {
+            Some(next) if !control.read(text_race::can_break) => self.playback.finish_step(next.scene),
+            _ => Step::own(race::RACE_AGAIN, move || control.start()),
+        }
     }
 }

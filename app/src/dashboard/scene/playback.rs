@@ -11,13 +11,20 @@ use super::route::Stop;
 use super::talk;
 use crate::dashboard::stage::{Player, Scene, VerdictCaption, triggers};
 use crate::dashboard::state::{Phase, Shop};
+use crate::dashboard::text::scenes;
 use crate::dashboard::text::verdicts::OrdersState;
+use crate::frame::clicker::Step;
 use crate::learn::path::{links, progress};
 use crate::platform::browser;
 use crate::platform::reactive::effect;
 
 /// The number of a play that the shop has not confirmed yet.
 pub const UNCONFIRMED: u64 = 0;
+/// The label of a clicker's step to the next sentence.
+pub const CONTINUE: &str = "Continue";
+pub const TRY_AGAIN: &str = "Try again";
+/// The id of the scene's picture.
+pub const PICTURE: &str = "scene-picture";
 
 /// The way in which a play's animation is shown.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -135,8 +142,31 @@ impl Playback {
         browser::navigate(&address);
     }
 
+    /// The clicker's step that does the same.
+    pub fn finish_step(self, next: &'static SceneSpec) -> Step {
+        if talk::is_on() {
+            Step::Leave
+        } else {
+            Step::own(self.finish_label(next), move || self.finish(next))
+        }
+    }
+
+    /// The label of a button that calls [`Self::proceed`] (tracked).
+    pub fn proceed_label(self, next: Stop) -> String {
+        let stop = self.stop.get();
+        if next.scene != stop.scene {
+            self.finish_label(next.scene)
+        } else if stop.side().breaks() && !next.side().breaks() {
+            format!("Fix it: {}", next.side().label)
+        } else {
+            format!("Compare: {}", next.side().label)
+        }
+    }
+
+    /// Plays a side. On a phone, the pressed button can be a whole screen away from the picture.
     pub fn start(self, stop: Stop, pace: Pace) {
         self.request(stop, PlayState::Playing, pace);
+        browser::scroll_soon(PICTURE, false);
     }
 
     /// Goes on to a stop: another side plays at once, and another scene opens unplayed.
@@ -157,32 +187,45 @@ impl Playback {
         }
     }
 
-    /// Takes a clicker's step: to the next sentence, side or scene.
-    pub fn forward(self) {
-        untrack(|| {
-            let (stop, next) = (self.stop.get(), self.player.sentence() + 1);
-            match self.state() {
-                PlayState::Ready | PlayState::Failed => self.start(stop, Pace::At(0)),
-                _ if self.verdict().is_some() => {
-                    stop.next().into_iter().for_each(|next| self.proceed(next, Pace::At(0)))
-                }
-                PlayState::Ended if next + 1 >= self.player.sentence_count() => self.set_pace(Pace::END),
-                _ => self.set_pace(Pace::At(next)),
-            }
-        });
+    /// The position of the shown sentence, once the play has ended and all its sentences are known (tracked).
+    pub fn position(self) -> String {
+        match self.state() {
+            PlayState::Ended => scenes::position(self.player.sentence() + 1, self.player.sentence_count()),
+            _ => String::new(),
+        }
     }
 
-    /// Takes a clicker's step back: to the sentence before, or to the end of the side before.
-    pub fn backward(self) {
-        let stop = self.stop.get_untracked();
-        let previous = stop.previous().filter(|previous| previous.scene == stop.scene || !talk::is_on());
-        match (untrack(|| self.player.sentence()).checked_sub(1), previous) {
-            (Some(sentence), _) => self.set_pace(Pace::At(sentence)),
-            (None, Some(previous)) => self.start(previous, Pace::END),
-            (None, None) if talk::is_on() && untrack(|| self.state()) == PlayState::Ready => {
-                talk::previous_stop()
+    /// A clicker's step to the next sentence, side or scene.
+    pub fn next_step(self) -> Step {
+        let stop = self.stop.get();
+        let sentence = self.player.sentence() + 1;
+        let play = move || self.start(stop, Pace::At(0));
+        match self.state() {
+            PlayState::Ready => Step::own(stop.scene.button, play),
+            PlayState::Failed => Step::own(TRY_AGAIN, play),
+            _ if self.verdict().is_some() => match stop.next() {
+                Some(next) if next.scene == stop.scene => {
+                    Step::own(self.proceed_label(next), move || self.start(next, Pace::At(0)))
+                }
+                Some(next) => self.finish_step(next.scene),
+                None => Step::Leave,
+            },
+            PlayState::Ended if sentence + 1 >= self.player.sentence_count() => {
+                Step::own(CONTINUE, move || self.set_pace(Pace::END))
             }
-            (None, None) => self.open(stop.scene),
+            _ => Step::own(CONTINUE, move || self.set_pace(Pace::At(sentence))),
+        }
+    }
+
+    /// A clicker's step back to the sentence before, or to the end of the side before.
+    pub fn previous_step(self) -> Step {
+        let stop = self.stop.get();
+        let previous = stop.previous().filter(|previous| previous.scene == stop.scene || !talk::is_on());
+        match (self.player.sentence().checked_sub(1), previous) {
+            (Some(sentence), _) => Step::back(move || self.set_pace(Pace::At(sentence))),
+            (None, Some(previous)) => Step::back(move || self.start(previous, Pace::END)),
+            (None, None) if self.state() == PlayState::Ready => Step::Leave,
+            (None, None) => Step::back(move || self.open(stop.scene)),
         }
     }
 

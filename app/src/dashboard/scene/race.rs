@@ -14,10 +14,12 @@ use crate::dashboard::scene_link::scene_address;
 use crate::dashboard::stage::race_picture;
 use crate::dashboard::testids;
 use crate::dashboard::text::{protections, race, scenes};
+use crate::frame::clicker::{Control, Sentence};
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, flag, piece, text};
 use crate::ui::widgets::{Button, Choice, choice};
 
+pub const RACE_AGAIN: &str = "Race again";
 const CLOSE: &str = "Leave the race";
 const SEE_FENCING: &str = "See a lock that expires";
 const CODE_BEFORE: &str = "Each step shows its statements here.";
@@ -85,12 +87,47 @@ pub fn is_broken(race: &Race) -> bool {
     race.interruption.is_none() && race.lost_updates > Some(0)
 }
 
-fn head(control: RaceControl, fix: Signal<Stock>, next: Option<NextScene>) -> AnyView {
-    let tone = |race: &Race| match race.lost_updates {
+/// The verdict and the caption above the picture.
+pub fn sentence(control: RaceControl) -> Sentence {
+    control.read(|race| Sentence::captioned(race::verdict(race), race::caption(race), tone(race)))
+}
+
+/// The desk's button for each buyer.
+pub fn buyer_controls(control: RaceControl) -> Vec<Control> {
+    let buyer = |number: u64| {
+        let label = format!("{}: {}", race::lane(number, 1), control.read(|race| race::button(race, number)));
+        Control::new(format!("race-step-{number}"), label, move || control.step(number))
+            .enabled(control.can_step(number))
+    };
+    vec![buyer(1), buyer(2)]
+}
+
+/// The protection that the desk switches on or off, because it has no list of them all.
+pub const fn stock_to_switch(current: Stock) -> Stock {
+    match current {
+        Stock::None => Stock::Optimistic,
+        protection => protection,
+    }
+}
+
+/// The desk's switch that starts a race with or without a protection.
+pub fn stock_control(control: RaceControl) -> Control {
+    let current = control.shop.status.protections().stock;
+    let protection = stock_to_switch(current);
+    let is_on = current == protection;
+    let flip = move || control.start_with(if is_on { Stock::None } else { protection });
+    Control::new("protection-stock", protections::stock_name(protection), flip).switched(is_on)
+}
+
+fn tone(race: &Race) -> &'static str {
+    match race.lost_updates {
         _ if is_broken(race) => "bad",
         Some(0) if race.interruption.is_none() && !race::can_break(race) => "good",
         _ => "plain",
-    };
+    }
+}
+
+fn head(control: RaceControl, fix: Signal<Stock>, next: Option<NextScene>) -> AnyView {
     let verdict = Memo::new(move |_| control.read(race::verdict));
     let steps = piece(move || {
         let steps: Vec<String> = control.read(|race| race.events.iter().map(race::step).collect());
@@ -123,7 +160,7 @@ fn next_button(control: RaceControl, race: &Race, fix: Stock, next: Option<NextS
         return button.enabled(control.shop.connection.control_flag()).on_press(move || open.run(()));
     }
     let is_broken = is_broken(race);
-    let label = text(move || if is_broken { race::repeat_with(fix) } else { "Race again".to_owned() });
+    let label = text(move || if is_broken { race::repeat_with(fix) } else { RACE_AGAIN.to_owned() });
     Button::changing("race-next", label).primary().enabled(control.shop.connection.control_flag()).on_press(
         move || {
             browser::move_keyboard_focus(FIRST_BUTTON);

@@ -8,8 +8,7 @@ use crate::dashboard::stage::{VerdictCaption, triggers};
 use crate::dashboard::text::verdicts::OrdersState;
 use crate::platform::reactive::effect;
 
-/// Adds each repair to the animation, and returns the verdict on the last picture: that of the play, or of its latest
-/// repair.
+/// Adds each repair to the animation, and returns the [`verdict`].
 pub fn follow(playback: Playback) -> Memo<Option<VerdictCaption>> {
     let repairs = Memo::new(move |_| since_play(playback).unwrap_or_default());
     effect(move || {
@@ -21,14 +20,17 @@ pub fn follow(playback: Playback) -> Memo<Option<VerdictCaption>> {
             });
         }
     });
-    Memo::new(move |_| {
-        let of_play = playback.verdict()?;
-        Some(match repairs.with(|repairs| repairs.last().map(triggers::headline)) {
-            Some((outcome, headline)) => {
-                VerdictCaption { sentence: format!("{headline}."), is_broken: outcome == OrdersState::Broken }
-            }
-            None => of_play,
-        })
+    Memo::new(move |_| verdict(playback))
+}
+
+/// The verdict on the last picture: that of the play, or of its latest repair (tracked).
+pub fn verdict(playback: Playback) -> Option<VerdictCaption> {
+    let of_play = playback.verdict()?;
+    Some(match since_play(playback).unwrap_or_default().last().map(triggers::headline) {
+        Some((outcome, headline)) => {
+            VerdictCaption { sentence: format!("{headline}."), is_broken: outcome == OrdersState::Broken }
+        }
+        None => of_play,
     })
 }
 

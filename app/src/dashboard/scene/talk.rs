@@ -3,6 +3,7 @@
 use leptos::prelude::window;
 
 use crate::dashboard::session;
+use crate::frame::clicker::Step;
 
 /// Whether the page is shown as a stop of a talk.
 pub fn is_on() -> bool {
@@ -13,8 +14,22 @@ pub fn next_stop() {
     dispatch("talk-next");
 }
 
-pub fn previous_stop() {
-    dispatch("talk-back");
+/// Takes a next step that one of the page's own keys or buttons has asked for.
+pub fn forward(step: Step) {
+    take(step, next_stop);
+}
+
+/// The same for a step back.
+pub fn backward(step: Step) {
+    take(step, || dispatch("talk-back"));
+}
+
+fn take(step: Step, leave: fn()) {
+    match step {
+        Step::Own { take, .. } => take(),
+        Step::Leave if is_on() => leave(),
+        _ => {}
+    }
 }
 
 fn dispatch(name: &str) {

@@ -6,6 +6,7 @@ use leptos::prelude::*;
 
 use super::sentences::Tone;
 use super::{Player, TOOL};
+use crate::frame::clicker::Sentence;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, effect, flag, piece, press, text};
 use crate::ui::widgets::Button;
@@ -34,22 +35,37 @@ pub struct Extras {
     pub tools: AnyView,
 }
 
+/// The verdict and the caption that the head shows (tracked).
+pub fn sentence(player: Player, verdict: Option<VerdictCaption>) -> Sentence {
+    let caption = player.with_shown(|shown| shown.caption.text.clone());
+    let tone = tone(player, verdict.as_ref());
+    Sentence::captioned(headline(verdict, &caption), caption, tone)
+}
+
+fn tone(player: Player, verdict: Option<&VerdictCaption>) -> &'static str {
+    match player.with_shown(|shown| shown.caption.tone) {
+        _ if verdict.is_some_and(|verdict| verdict.is_broken) => "bad",
+        Tone::Plain => "plain",
+        Tone::Good => "good",
+        Tone::Bad => "bad",
+    }
+}
+
+/// The verdict's sentence, unless the scene ends with that as its own caption.
+fn headline(verdict: Option<VerdictCaption>, caption: &str) -> Option<String> {
+    verdict
+        .map(|verdict| verdict.sentence)
+        .filter(|sentence| !caption.contains(sentence.trim_end_matches('.')))
+}
+
 /// Renders the head. Without `extras` it has only the sentence and Pause.
 pub fn head(player: Player, extras: Option<Extras>) -> AnyView {
     let (shown, verdict) = (player.shown, extras.as_ref().map(|extras| extras.verdict));
     let verdict = move || verdict?.get();
-    let tone = move || match shown.with(|shown| shown.caption.tone) {
-        _ if verdict().is_some_and(|verdict| verdict.is_broken) => "bad",
-        Tone::Plain => "plain",
-        Tone::Good => "good",
-        Tone::Bad => "bad",
-    };
+    let tone = move || tone(player, verdict().as_ref());
     let guard = Memo::new(move |_| shown.with(|shown| shown.guard.clone()));
     let sentence = Memo::new(move |_| shown.with(|shown| shown.caption.text.clone()));
-    // A scene can end with the verdict as its own sentence.
-    let headline = move || {
-        verdict().map(|it| it.sentence).filter(|it| !sentence.get().contains(it.trim_end_matches('.')))
-    };
+    let headline = move || headline(verdict(), &sentence.get());
     let has_steps = extras.is_some();
     let (button, tools) = extras.map(|extras| (extras.button, extras.tools)).unzip();
     view! {

@@ -33,6 +33,8 @@ pub fn played(workbench: Workbench, presenting: RwSignal<bool>) -> AnyView {
     start_feed(replay);
     start_explanation(replay);
     effect(move || workbench.note_trouble());
+    let is_idle = move || replay.state.get().is_none() && !workbench.is_busy();
+    crate::labs::clicker::offer_run(is_idle, move || workbench.run());
     view! {
         <RunKeys manual=workbench.manual presenting on_run=Some(Callback::new(move |()| workbench.run())) />
         <Screen

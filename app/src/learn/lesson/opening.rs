@@ -1,5 +1,6 @@
 //! Shows the scene with which a lesson opens: a recorded picture, one trigger and one switch.
 
+mod clicker;
 mod runs;
 mod shop;
 
@@ -11,6 +12,7 @@ use model::shop::scenes::{SceneSpec, SideSpec};
 
 use super::plan::{RECORDINGS, Recording};
 use crate::client::transport::{Failure, Method, call};
+use crate::frame::clicker::Sentence;
 use crate::labs::state::CatalogHandle;
 use crate::learn::subject::{Page, Subject};
 use crate::platform::embedded;
@@ -47,7 +49,10 @@ pub fn show(
             </div>
         }
         .into_any(),
-        None => view! { <p class="opening-note" role="status">"Recording the scene\u{2026}"</p> }.into_any(),
+        None => {
+            clicker::offer_wait();
+            view! { <p class="opening-note" role="status">"Recording the scene\u{2026}"</p> }.into_any()
+        }
     });
     view! { <section class="opening panel" aria-label=SCENE data-testid="lesson-scene">{content}</section> }
         .into_any()
@@ -62,16 +67,20 @@ fn first_side(scene: &SceneSpec) -> usize {
     scene.lesson_sides().iter().position(SideSpec::breaks).unwrap_or(scene.first_side())
 }
 
-/// Renders the trigger and the switch. Both call `play`, the switch after it has set `side`.
-fn controls(scene: &'static SceneSpec, side: RwSignal<usize>, play: Callback<()>) -> AnyView {
+/// Renders the trigger and the switch, and offers both to a clicker. They call `play`, the switch after it has set `side`.
+fn controls(
+    scene: &'static SceneSpec,
+    side: RwSignal<usize>,
+    play: Callback<()>,
+    sentence: impl Fn() -> Sentence + 'static,
+) -> AnyView {
     let labels = Vec::from_iter(scene.lesson_sides().iter().map(|side| side.label));
-    let turn = Callback::new(move |index| {
-        side.set(index);
-        play.run(());
-    });
+    let sides = clicker::Sides::new(scene, side, play);
+    sides.offer(sentence);
+    let turn = Callback::new(move |index| sides.play(index));
     view! {
         <div class="opening-controls">
-            {Button::new("scene-trigger", scene.button).primary().on_press(move || play.run(()))}
+            {Button::new("scene-trigger", scene.button).primary().on_press(move || sides.play(side.get_untracked()))}
             {switch::of_labels("scene-switch", SWITCH, &labels, Arc::new(move || side.get()), turn)}
         </div>
     }

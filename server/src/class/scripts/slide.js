@@ -3,6 +3,7 @@
   // The teacher's pages that are never on the projector.
   const DESK = /^\/room$|^\/room\/(attempts|ask|clear|new|sale)|^\/talk\/notes$|^\/follow$/;
   const CLASS_PAGES = /^\/(room\/|talk|vote)/;
+  const RUN_PAGES = /^\/(labs\/|runs\/|compare$)/;
   // A slide shows its buttons for this long after the pointer has moved.
   const POINTER_MS = 3000;
 
@@ -28,8 +29,8 @@
 
   // A run's page does not know the question, and the console does not know the stop.
   const headline = () => {
-    if (talk.question && document.querySelector("[data-run-state]")) return [talk.question, ""];
-    return hasStop && document.querySelector(".dashboard") ? [talk.title, talk.caption] : [];
+    if (talk.question && RUN_PAGES.test(path)) return [talk.question, ""];
+    return hasStop && path === "/dashboard" && !query.has("scene") ? [talk.title, talk.caption] : [];
   };
 
   // The additions are the body's last elements, where hydration ignores them.
@@ -64,6 +65,8 @@
     if (hasStop) dataset.talkStop = talk.stop;
     if (talk.question && stopAddress.pathname.startsWith("/lessons/")) dataset.lessonQuestion = "";
     if (hasStop || (isDedicated && CLASS_PAGES.test(path))) dataset.slide = isAtStop && talk.caption ? "title" : "";
+    // The list of stops scrolls, and the first press must start the talk.
+    if (path === "/talk") dataset.stopList = "";
     addEventListener("DOMContentLoaded", decorate);
     for (const type of ["pointermove", "pointerdown"]) addEventListener(type, showButtons);
   }

@@ -1,5 +1,6 @@
 //! Renders the parts of the vote's pages.
 
+use app::frame::clicker::{Offer, Sentence, Step};
 use app::labs::predict::Guess;
 use app::labs::state::draft::{PICTURE_KEY, PRESENTED, START_KEY};
 use app::labs::summary;
@@ -21,6 +22,7 @@ use crate::class::plain::{Alert, Count, LinkButton, with_code};
 const CHOICES_MAX: usize = 12;
 /// The scenario whose strategies are isolation levels.
 const ANOMALIES: &str = "anomalies";
+const RUN_AGAIN: &str = "Run it again";
 
 /// The run that answers a question.
 pub(super) struct Answering {
@@ -64,9 +66,15 @@ pub(super) fn playing(question: &Question, frames: &[String]) -> AnyView {
             {prompt(question)}
             <div class="run-preview frames" data-testid="vote-run">{frames}</div>
             <p role="status" data-testid="vote-closed">"Voting is closed. Next shows who was right."</p>
+            {offer(Step::Reveal, &wording::question(question))}
         </div>
     }
     .into_any()
+}
+
+/// Offers the page's next step to a clicker, and its sentence to the desk.
+fn offer(next: Step, sentence: &str) -> AnyView {
+    Offer { next, sentence: Sentence::plain(sentence.replace('`', "")), ..Offer::default() }.embed()
 }
 
 fn prompt(question: &Question) -> AnyView {
@@ -205,12 +213,20 @@ pub(super) fn teachers_part(
 ) -> AnyView {
     let address = lab_address(&question.spec, question.picture, catalog);
     let start = format!("{address}&{START_KEY}=1&{}", PRESENTED.trim_start_matches('?'));
+    let action = format!("{RUN}?{FROM_WALL}");
     let run_button = |label: &'static str| {
         if question.plays_in_place() {
-            let action = format!("{RUN}?{FROM_WALL}");
-            view! { <button id="run" formaction=action class="button primary">{label}</button> }.into_any()
+            view! { <button id="run" formaction=action.clone() class="button primary">{label}</button> }
+                .into_any()
         } else {
-            view! { <a id="run" href=start class="button primary">{label}</a> }.into_any()
+            view! { <a id="run" href=start.clone() class="button primary">{label}</a> }.into_any()
+        }
+    };
+    let run_step = |label: &str| {
+        if question.plays_in_place() {
+            Step::Post { label: label.to_owned(), address: action.clone() }
+        } else {
+            Step::Open { label: label.to_owned(), address: start.clone() }
         }
     };
     if question.is_open() {
@@ -230,13 +246,18 @@ pub(super) fn teachers_part(
                 <small>"After the run, the next step shows who was right."</small>
             </form>
             {join_instructions}
+            {offer(run_step("Close the vote, and run it"), &wording::question(question))}
         }
         .into_any();
     }
     // The votes are kept, and the next run answers the question.
     let is_unanswered =
         run.is_none_or(|Answering { run, .. }| run.verdict.is_some() && outcome(run).is_none());
-    let again = (is_unanswered && question.takes_runs()).then(|| run_button("Run it again"));
+    let (again, next) = if is_unanswered && question.takes_runs() {
+        (Some(run_button(RUN_AGAIN)), run_step(RUN_AGAIN))
+    } else {
+        (None, Step::Leave)
+    };
     let scene = question.lesson.as_ref().map(|lesson| {
         let href = match lesson.scene {
             Some(scene) => format!("{DASHBOARD}{PRESENTED}&scene={}", scene.name),
@@ -258,6 +279,7 @@ pub(super) fn teachers_part(
             <button name="link" value=link class="button">"Ask it again"</button>
             <LinkButton href=ASK label="Ask another question" />
         </form>
+        {offer(next, &result_text(question, run, catalog))}
     }
     .into_any()
 }
@@ -278,12 +300,17 @@ fn run_result(
     catalog: &Catalog,
     link: Option<&str>,
 ) -> AnyView {
-    let Some(Answering { run, right }) = run else {
-        return view! { <p>"The run was deleted."</p> }.into_any();
-    };
+    let words = with_code(&result_text(question, run, catalog));
+    let Some(Answering { run, .. }) = run else { return view! { <p>{words}</p> }.into_any() };
+    let href = link.map_or_else(|| format!("/runs/{}", run.id), str::to_owned);
+    view! { <p role="status" class="came-out"><strong>{words}</strong> " " <a href=href>"View the run"</a></p> }.into_any()
+}
+
+fn result_text(question: &Question, run: Option<&Answering>, catalog: &Catalog) -> String {
+    let Some(Answering { run, right }) = run else { return "The run was deleted.".to_owned() };
     let is_lesson = question.lesson.is_some();
     let right = right.and_then(|right| wording::answers(question).into_iter().nth(right));
-    let words = match (outcome(run).filter(|_| !is_lesson), &run.verdict) {
+    match (outcome(run).filter(|_| !is_lesson), &run.verdict) {
         _ if is_lesson && right.is_some() => format!("The answer: {}.", right.unwrap_or_default().1),
         (Some(Guess::Holds), _) => "Yes: all invariants held in this run.".to_owned(),
         (Some(_), Some(verdict)) => format!("No: {}.", breaches(verdict, catalog)),
@@ -291,9 +318,7 @@ fn run_result(
             "No result: the run was interrupted, or its journal is inconclusive.".into()
         }
         _ => "The run is in progress. The result will appear here.".into(),
-    };
-    let href = link.map_or_else(|| format!("/runs/{}", run.id), str::to_owned);
-    view! { <p role="status" class="came-out"><strong>{with_code(&words)}</strong> " " <a href=href>"View the run"</a></p> }.into_any()
+    }
 }
 
 /// The violations, as the diagram labels them.

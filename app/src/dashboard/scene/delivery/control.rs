@@ -40,6 +40,9 @@ struct Attempt {
     waiting: VecDeque<u8>,
     /// The versions that have been asked for, including the waiting ones.
     asked: Vec<u8>,
+    /// The side whose deliveries this attempt has repeated, and their number. An undo of the repeat returns there.
+    origin: Option<(Stop, usize)>,
+    /// Whether the waiting versions are those of a repeat, which leaves time to read each.
     is_repeat: bool,
     is_sending: bool,
 }
@@ -174,12 +177,36 @@ impl DeliveryControl {
     }
 
     pub fn start(self) {
-        self.begin(self.playback.stop.get_untracked(), Vec::new());
+        self.begin(self.playback.stop.get_untracked(), Attempt::default());
     }
 
     /// Delivers a new order's events in the same order, on this side.
     pub fn repeat_on(self, stop: Stop) {
-        self.begin(stop, untrack(|| self.asked()));
+        let asked = untrack(|| self.asked());
+        let origin = Some((self.playback.stop.get_untracked(), asked.len()));
+        self.begin(stop, Attempt { asked, origin, is_repeat: true, ..Attempt::default() });
+    }
+
+    pub fn can_undo(self) -> bool {
+        !self.asked().is_empty()
+    }
+
+    /// Returns to the position before the latest delivery or repeat. A handled event cannot be taken back, so a new
+    /// order gets the earlier deliveries.
+    pub fn undo(self) {
+        let Some(Attempt { mut asked, origin, .. }) = self.attempt.get_untracked() else { return };
+        match origin {
+            Some((stop, repeated)) if repeated == asked.len() => {
+                self.begin(stop, Attempt { asked, ..Attempt::default() });
+            }
+            _ => {
+                asked.pop();
+                self.begin(
+                    self.playback.stop.get_untracked(),
+                    Attempt { asked, origin, ..Attempt::default() },
+                );
+            }
+        }
     }
 
     /// Queues a delivery. The event stays held, so that it can come again.
@@ -193,19 +220,14 @@ impl DeliveryControl {
         }
     }
 
-    fn begin(self, stop: Stop, asked: Vec<u8>) {
+    /// Opens a side for an attempt, whose asked versions are all still to be delivered.
+    fn begin(self, stop: Stop, attempt: Attempt) {
         let connection = self.playback.shop.connection;
         if untrack(|| connection.can_control()) {
             connection.dismiss_problem();
             self.playback.open_side(stop);
-            let (request, waiting) = (self.playback.request_count(), VecDeque::from(asked.clone()));
-            self.attempt.set(Some(Attempt {
-                request,
-                waiting,
-                asked,
-                is_repeat: true,
-                ..Attempt::default()
-            }));
+            let waiting = VecDeque::from(attempt.asked.clone());
+            self.attempt.set(Some(Attempt { request: self.playback.request_count(), waiting, ..attempt }));
         }
     }
 

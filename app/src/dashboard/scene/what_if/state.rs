@@ -13,8 +13,9 @@ use model::shop::PlayState;
 use crate::client::transport::{self, Method};
 use crate::dashboard::ideas::{IDEA_RUNS, IdeaMenu, IdeaRun, Label};
 use crate::dashboard::scene::NEXT_STEP_KEY;
-use crate::dashboard::scene::playback::{Playback, UNCONFIRMED};
+use crate::dashboard::scene::playback::{CONTINUE, Playback, UNCONFIRMED};
 use crate::dashboard::scene::tabs::Tab;
+use crate::frame::clicker::{Offer, Sentence, Step};
 use crate::platform::reactive::effect;
 use crate::platform::{browser, embedded};
 use crate::routes::address;
@@ -271,18 +272,27 @@ impl WhatIf {
 
     /// Handles a key, and returns `false` if the key is left to the scene.
     pub fn take_key(self, key: &str) -> bool {
-        let is_presenting = self.playback.shop.layout.is_presenting.get();
-        let has_clicker = self.is_open() || is_presenting && self.is_listed();
         match key {
             TOGGLE_KEY if !self.ids().is_empty() => self.toggle_list(),
             "Escape" | NEXT_STEP_KEY if self.is_open() => self.close(),
             " " if self.is_open() => self.is_paused.update(|is_paused| *is_paused = !*is_paused),
-            "PageDown" | "PageUp" | "ArrowDown" | "ArrowUp" if !is_presenting => return false,
-            "ArrowRight" | "ArrowDown" | "PageDown" if has_clicker => self.forward(),
-            "ArrowLeft" | "ArrowUp" | "PageUp" if has_clicker => self.backward(),
             _ => return false,
         }
         true
+    }
+
+    /// The offer to a clicker, while an idea is open or a projector lists the ideas.
+    pub fn offer(self) -> Option<Offer> {
+        let is_projected = self.playback.shop.layout.is_presenting.get() && self.is_listed();
+        if !self.is_open() && !is_projected {
+            return None;
+        }
+        Some(Offer {
+            next: Step::own(CONTINUE, move || untrack(|| self.forward())),
+            previous: Step::back(move || untrack(|| self.backward())),
+            sentence: Sentence::plain(self.chosen().map(|id| self.question(&id)).unwrap_or_default()),
+            ..Offer::default()
+        })
     }
 
     /// Takes a clicker's step: through the run, to the next idea, and after the last idea back to the scene.

@@ -8,6 +8,7 @@ use model::shop::scenes::SceneSpec;
 use model::spec::{Pace, Spec};
 
 use super::{controls, first_side};
+use crate::frame::clicker::Sentence;
 use crate::labs::play::workbench_of;
 use crate::labs::state::CatalogHandle;
 use crate::labs::summary;
@@ -47,7 +48,7 @@ pub fn show(
         Event::Verdict(verdict) if shown.get() == WHOLE => Some(verdict),
         _ => None,
     };
-    let tone = attribute(move || Some(if verdict()?.is_broken() { "bad" } else { "good" }));
+    let tone = move || Some(if verdict()?.is_broken() { "bad" } else { "good" });
     let sentence = text(move || {
         if shown.get() == UNPLAYED {
             return unplayed(scene.button);
@@ -57,6 +58,10 @@ pub fn show(
         let headline = catalog.with_value(|catalog| describe(&verdict, catalog));
         format!("{headline}. {}", endings.get(side.get()).map_or("", String::as_str))
     });
+    let offered = {
+        let sentence = sentence.clone();
+        move || Sentence { text: sentence(), tone: tone().unwrap_or_default() }
+    };
     let address = attribute(move || match &journal().first()?.event {
         Event::Header(header) => {
             let address = workbench_of(&Spec { pace: Pace::Brisk, ..header.spec.clone() }, catalog);
@@ -69,8 +74,8 @@ pub fn show(
         view! { <RunTimeline entries shown catalog /> }
     });
     view! {
-        {controls(scene, side, Callback::new(move |()| step_from(UNPLAYED)))}
-        <p class="opening-verdict" role="status" data-tone=tone>{sentence}</p>
+        {controls(scene, side, Callback::new(move |()| step_from(UNPLAYED)), offered)}
+        <p class="opening-verdict" role="status" data-tone=attribute(tone)>{sentence}</p>
         <div>{timeline}</div>
         <p class="opening-source quiet">"Recorded from real transactions on SQLite."</p>
         <a class="opening-link live-only" href=address>"Open in the lab"</a>

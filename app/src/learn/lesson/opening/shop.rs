@@ -57,7 +57,7 @@ pub fn show(spec: &'static SceneSpec, sides: Vec<Vec<RecordedTrigger>>) -> AnyVi
     let extras = Extras { verdict, button: ().into_any(), tools: ().into_any() };
     let address = attribute(move || scene_link::address(spec.sides.get(side.get())?));
     view! {
-        {controls(spec, side, play)}
+        {controls(spec, side, play, move || stage::head::sentence(player, verdict.get()))}
         {stage::stage(player, around, Some(extras))}
         <p class="opening-source quiet">{RECORDED_SHOP}</p>
         <a class="opening-link live-only" href=address data-testid="scene-dashboard">"Open in the dashboard"</a>
