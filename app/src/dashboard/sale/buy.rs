@@ -6,10 +6,12 @@ use model::shop::{CUSTOMER_CHARS_MAX, OrderPlaced, OrderRequest};
 use serde::{Deserialize, Serialize};
 
 use crate::client::shops;
+use crate::client::transport::Failure;
 use crate::dashboard::setup::SHOP_KEY;
 use crate::dashboard::state::{LiveStatus, Phase, Shop, ShopConnection, storage};
 use crate::dashboard::text::{self, NO_SCRIPT, NO_TEACHER};
 use crate::dashboard::{PAGE, banners, sale, session, testids};
+use crate::platform::browser;
 use crate::platform::reactive::{effect, flag, piece_when, text};
 use crate::ui::widgets::Button;
 
@@ -53,9 +55,33 @@ struct Receipt {
     ticket: Option<(String, u64)>,
     is_placed: bool,
     sentence: String,
+    /// The order, for as long as the page cannot know whether the shop has placed it.
+    #[serde(default)]
+    unanswered: Option<KeyedOrder>,
+}
+
+/// An order with its idempotency key. A retry must repeat both, or the shop would place a second order or refuse it.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+struct KeyedOrder {
+    key: String,
+    order: OrderRequest,
 }
 
 impl Receipt {
+    /// This receipt once its request has ended.
+    fn after(self, response: Result<OrderPlaced, Failure>) -> Self {
+        match response {
+            Ok(placed) => {
+                let sentence = placed_text(&placed, self.ticket.is_some());
+                Self { is_placed: true, sentence, unanswered: None, ..self }
+            }
+            Err(failure) if failure.status == 0 => self,
+            // The order may still be placed, or an earlier request with its key may have been.
+            Err(failure) if failure.is_temporary() => Self { sentence: failure.detail, ..self },
+            Err(failure) => Self { sentence: failure.detail, unanswered: None, ..self },
+        }
+    }
+
     fn store(&self) {
         storage::set(storage::RECEIPT, &serde_json::to_string(self).unwrap_or_default());
     }
@@ -83,18 +109,21 @@ pub fn form(connection: ShopConnection, status: LiveStatus) -> AnyView {
         let name = nickname.get_untracked().trim().to_owned();
         storage::set(storage::NICKNAME, &name);
         let product = ticket.clone().map(|(product, _)| product);
-        let order = OrderRequest { product, customer: (!name.is_empty()).then_some(name) };
+        let request = untrack(receipt).and_then(|receipt| receipt.unanswered).unwrap_or_else(|| KeyedOrder {
+            key: browser::random_id(),
+            order: OrderRequest { product, customer: (!name.is_empty()).then_some(name) },
+        });
         is_busy.set(true);
-        let waiting =
-            Receipt { shop: id.clone(), ticket, is_placed: false, sentence: NO_RESPONSE.to_owned() };
+        let waiting = Receipt {
+            shop: id.clone(),
+            ticket,
+            is_placed: false,
+            sentence: NO_RESPONSE.to_owned(),
+            unanswered: Some(request.clone()),
+        };
         waiting.store();
         spawn_local(async move {
-            let (is_placed, sentence) = match shops::order(&id, &order).await {
-                Ok(placed) => (true, placed_text(&placed, waiting.ticket.is_some())),
-                Err(failure) if failure.status == 0 => (false, NO_RESPONSE.to_owned()),
-                Err(failure) => (false, failure.detail),
-            };
-            let receipt = Receipt { is_placed, sentence, ..waiting };
+            let receipt = waiting.after(shops::order_once(&id, &request.order, &request.key).await);
             receipt.store();
             last.try_set(Some(receipt));
             is_busy.try_set(false);
