@@ -35,6 +35,7 @@ const STYLE: &str = concat!(
     include_str!("../../../style/parts/step-view.css"),
 );
 const LIVE_SCRIPT: &str = include_str!("plain/live.js");
+const FIT_SCRIPT: &str = include_str!("plain/fit.js");
 
 /// The document around a page's body. As an extractor, it is that of a classroom page.
 pub(crate) struct Layout {
@@ -92,6 +93,7 @@ impl Layout {
                         <ThemeScript />
                         <style nonce=nonce inner_html=STYLE></style>
                         {poll}
+                        {self.scripts.is_some().then(|| self.script(FIT_SCRIPT))}
                         {is_in_room.then(|| view! { <RoomScript /> })}
                         {self.scripts.clone().map(ClassScripts::render)}
                     </head>
