@@ -8,6 +8,8 @@ import { WORDING } from './wording.js';
 const TOUCH_PX_MIN = 44;
 /** The same for a number in the middle of a sentence (WCAG 2.2, 2.5.8), whose area reaches beyond what is seen of it. */
 const TOUCH_IN_TEXT_PX_MIN = 24;
+/** The smallest letters of a listing. */
+const CODE_PX_MIN = 12;
 
 // A page that still glides to its stage would move away from under the finger.
 test.use({ contextOptions: { reducedMotion: 'reduce' } });
@@ -93,6 +95,15 @@ test('the words of the proof and what steps through it are on one screen', async
   await lab.at('proof-on').tap();
   await expect(caption).not.toHaveText(before!);
   for (const part of [caption, lab.at('proof-play'), lab.at('stage')]) await expect(part).toBeInViewport({ ratio: 1 });
+});
+
+test('the first scene of the essentials plays on the screen, and its SQL can be read', async ({ lab }) => {
+  await lab.open('/dashboard?scene=lost-update&path=essentials');
+  await lab.at('scene-predict-0').tap();
+  for (const part of [lab.page.locator('.scene-picture'), lab.at('stage-caption')]) await expect(part).toBeInViewport({ ratio: 0.99 });
+  await lab.at('stage-caption').tap({ trial: true });
+  const firstLine = lab.page.locator('.scene-lines code').first();
+  expect(await firstLine.evaluate((line) => Number.parseFloat(getComputedStyle(line).fontSize))).toBeGreaterThanOrEqual(CODE_PX_MIN);
 });
 
 test('two taps from home break a real row', async ({ lab }) => {
