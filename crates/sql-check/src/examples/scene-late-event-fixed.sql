@@ -8,8 +8,8 @@ create table order_view (order_id int primary key, status text, version int);
 create table crash (missing int not null);
 -- A table stands for the broker.
 -- @external-table broker
-create table broker (consumer int primary key, status text, version int, acked bool default false);
-insert into broker values (0, 'paid', 2), (1, 'shipped', 3);
+create table broker (consumer int primary key, status text, version int, acked bool not null);
+insert into broker values (0, 'paid', 2, false), (1, 'shipped', 3, false);
 insert into order_view values (1, 'placed', 1);
 
 -- @session consumer x2
