@@ -40,6 +40,7 @@ const FAST: Record<string, string[]> = {
   'by-hand.hydrated': ['two buyers lose an update'],
   'challenge-page.hydrated': ['missed, undone and won', 'heads its lane', 'a transaction alone is rejected'],
   'classic.hydrated': ['two clicks from home', 'in the order that broke the classic'],
+  'clicker.hydrated': ['reloads while paying', 'earlier side'],
   'close-ups.hydrated': ['an unplayed scene', 'a repair is copied'],
   'code.hydrated': ['stand at the read'],
   'compare.hydrated': ['each strategy gets a run'],
@@ -85,6 +86,7 @@ const FAST: Record<string, string[]> = {
   'search.hydrated': ['the slash key'],
   'settings.hydrated': ['a slider changes'],
   'simple.hydrated': ['after Break it', 'a fault is picked', 'marked as the earlier', 'replays the manual steps', 'stand beside the result'],
+  'slides.hydrated': ['six long answers'],
   'stage-returns.hydrated': ['the digits step'],
   'stage-sentences.hydrated': ['a mutex on two replicas', 'an outbox', 'a buffer'],
   'stage.hydrated': ['is dragged before paid', 'the keyboard delivers', 'the tour breaks', 'a chip for each unsent row'],
@@ -108,7 +110,7 @@ const FAST: Record<string, string[]> = {
   'what-if.hydrated': ['in the place of the scene', 'a late response', 'an unknown idea'],
   'why.hydrated': ['a lost update sells'],
   'workshop.hydrated': ['wanders off', 'runs a vote'],
-  'wrong-rows.hydrated': ['Replay with the fix'],
+  'wrong-rows.hydrated': ['Replay with the fix', 'a count of two kinds'],
 };
 
 /** The spec files that only the full tier runs. The static site's tests wait for an export, and the whole wasm's for the builder. */
