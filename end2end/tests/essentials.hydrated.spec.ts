@@ -98,7 +98,7 @@ test('a delivery by hand finishes its scene, and leads on along the essentials',
   await lab.at('deliver-next').filter({ hasText: 'Next exercise' }).click(SLOW);
   await expect(page).toHaveURL(/out-of-order\?path=essentials/);
   await lab.isAwake();
-  await lab.open('/lessons');
+  await lab.open('/lessons?path=1');
   await expect(lab.at('essentials-done')).toHaveText(/^1 of/);
 });
 

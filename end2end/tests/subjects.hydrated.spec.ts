@@ -123,3 +123,27 @@ test('Edit and run and a lesson keep the essentials through a reload, and lead b
   await follow(page, 'Scene');
   await expect(page).toHaveURL(/scene=lost-update&path=essentials$/);
 });
+
+test('a scene keeps its database, its side and its edited script for a return through the strip', async ({ lab, page }) => {
+  const script = lab.at('sql-script');
+  await open(lab, 'scene=lost-update&side=1&store=postgres');
+  await lab.at('scene-edit').click();
+  await expect(script).toHaveValue(/@session/);
+  const original = await script.inputValue();
+  await script.fill(`${original}-- first`);
+  await expect(page).toHaveURL(/#script=/);
+  await page.reload();
+  await expect(script).toHaveValue(`${original}-- first`);
+  await script.fill(`${original}-- second`);
+  await lab.at('subject-links').scrollIntoViewIfNeeded();
+  for (const kind of ['Recipe', 'Scene']) await follow(page, kind);
+  await expect(page).toHaveURL(/scene=lost-update&side=1&store=postgres$/);
+  await lab.at('scene-edit').click();
+  await expect(script).toHaveValue(`${original}-- second`);
+  await expect(lab.at('sql-notice')).toContainText('edited');
+
+  await lab.open('/');
+  await lab.at('home-scene-lost-update').click();
+  await isLive(page);
+  await expect(page, 'any other link opens the bug').toHaveURL(/scene=lost-update$/);
+});

@@ -1,9 +1,11 @@
 //! Lays out one scene on a live shop: its sentence, close-up, switch and code. The style is `style/pages/scene.css`.
 
+pub(crate) mod clicker;
 mod code;
 mod controls;
 mod delay;
 mod delivery;
+mod kept;
 pub(crate) mod list;
 mod manual;
 mod playback;
@@ -68,7 +70,8 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
         set_title(|| titled(scenes::UNKNOWN));
         return list::unknown(name);
     };
-    let first = first_stop(scene, &address::query(), &mut request.faults);
+    let resumed = kept::resume(scene, &mut request.setup, engines);
+    let first = resumed.unwrap_or_else(|| first_stop(scene, &address::query(), &mut request.faults));
     request.setup.traffic.orders_per_s = 0;
     let shop = Shop::new(&request);
     let playback =
@@ -91,6 +94,7 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
     let prediction = prediction::banner(playback, move || is_racing.get() || is_delivering.get());
     let what_if = WhatIf::new(playback);
     keep_address(playback, manual, what_if);
+    kept::keep(playback);
     sync_followers(playback, what_if);
     controls::listen_to_keys(playback, manual, what_if);
     let position = move || {
@@ -176,7 +180,7 @@ fn stage(playback: Playback, manual: Manual, what_if: WhatIf) -> AnyView {
             data-playing=text(move || is_playing().to_string())
         >
             {stage::head(player, Some(extras))}
-            <div class="scene-picture">{stage::picture_alone(player)}</div>
+            <div class="scene-picture" id=playback::PICTURE>{stage::picture_alone(player)}</div>
             {piece_when(move || what_if.is_open(), move || what_if::stage::show(what_if))}
             {premise::show(playback)}
             {controls::row(playback, manual, what_if)}

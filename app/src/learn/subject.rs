@@ -14,10 +14,11 @@ use super::lessons;
 use super::path::Track;
 use crate::labs::state::draft::{SUBJECT_KEY, encode};
 use crate::platform::reactive::Each;
+use crate::platform::static_site::StaticSite;
 use crate::reference::recipes;
 use crate::routes::address;
 use crate::routes::route::EXERCISES;
-use crate::{dashboard, labs};
+use crate::{dashboard, labs, playground};
 
 /// The kinds of page that have a strip.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -82,17 +83,31 @@ impl Subject {
         with_keys(address, self.key_on(page))
     }
 
-    /// The address of the subject's page of one kind.
-    pub fn address(&self, page: Page) -> Option<String> {
+    /// The address of the subject's page of one kind, without the subject and the learner's path.
+    fn plain_address(&self, page: Page) -> Option<String> {
         let name = self.page(page)?;
-        let address = match page {
+        Some(match page {
             Page::Scene => format!("{}?scene={name}", dashboard::PAGE),
             Page::Script => return None,
             Page::Lesson => format!("{}/{name}", lessons::PAGE),
             Page::Exercise => format!("{EXERCISES}/{name}"),
             Page::Recipe => recipes::address(name),
             Page::Lab => format!("{}/{name}", labs::PAGE),
-        };
+        })
+    }
+
+    /// Whether a path is the playground's, or that of the subject's lesson, exercise, recipe or lab.
+    pub fn has_page_at(&self, path: &str) -> bool {
+        // A static site adds its base and a final slash.
+        let base = StaticSite::current().unwrap_or_default().base;
+        let path = path.strip_prefix(&base).unwrap_or(path).trim_end_matches('/');
+        path == playground::PAGE
+            || ENTRIES.iter().any(|(page, _)| self.plain_address(*page).as_deref() == Some(path))
+    }
+
+    /// The address of the subject's page of one kind.
+    pub fn address(&self, page: Page) -> Option<String> {
+        let address = self.plain_address(page)?;
         let anchor = if page == Page::Lesson { self.lesson_anchor } else { "" };
         Some(self.add_to(page, address) + anchor)
     }
