@@ -268,6 +268,26 @@ test('the work that an earlier release stored opens whole, beside a damaged entr
   await expect(lab.at('sql-script')).toHaveValue('select 7;');
 });
 
+test('an earlier entry that finds no room in a full storage moves later', async ({ lab, page }) => {
+  await lab.open('/glossary');
+  await page.evaluate(() => {
+    localStorage.setItem('exercise/inbox', '{"draft":"select 5;","hints":0,"choices":[],"has_broken":true,"is_fixing":true}');
+    let filler = '';
+    for (let size = 2 ** 23; size >= 1; size /= 2) {
+      try {
+        localStorage.setItem('filler', filler + 'x'.repeat(size));
+        filler += 'x'.repeat(size);
+      } catch {
+        // A smaller piece may still fit.
+      }
+    }
+  });
+  await lab.open('/lessons');
+  await page.evaluate(() => localStorage.removeItem('filler'));
+  await lab.open('/exercises/inbox');
+  await expect(lab.at('exercise-sql')).toHaveValue('select 5;');
+});
+
 test('a full storage loses only the draft that finds no room', async ({ lab, page }) => {
   await lab.open('/exercises/inbox#fix');
   await lab.at('exercise-sql').fill('select 5;');

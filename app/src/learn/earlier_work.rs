@@ -9,21 +9,38 @@ use crate::routes::route::EXERCISES;
 
 const PLAYGROUND_SCRIPT: &str = "playground-script";
 
-/// Moves all entries. Each old one is removed first, so that a full storage has room for the new one.
+/// Moves all entries. Each old one is removed first, so that a full storage has room for the new one. If it has none
+/// even then, the old entry is put back, and the next page tries again.
 #[cfg_attr(not(feature = "hydrate"), expect(dead_code, reason = "only a browser has storage"))]
 pub(crate) fn migrate() {
     for key in browser::stored_keys() {
-        match key.split_once('/') {
-            Some(("exercise", name)) => work::save_json(&format!("{EXERCISES}/{name}"), &take(&key)),
-            Some(("incident", name)) => incidents::work::adopt(name, &take(&key)),
-            _ => {}
+        let Some((kind @ ("exercise" | "incident"), name)) = key.split_once('/') else { continue };
+        let json = browser::load_text(&key).unwrap_or_default();
+        browser::remove_text(&key);
+        let address = if kind == "exercise" {
+            let address = format!("{EXERCISES}/{name}");
+            work::save_json(&address, &json);
+            Some(address)
+        } else {
+            incidents::work::adopt(name, &json)
+        };
+        if address.is_some_and(|address| !work::addresses().contains(&address)) {
+            browser::save_text(&key, &json);
         }
     }
     for key in browser::keys_of_tab() {
-        if let Some(name) = key.strip_prefix("challenge/") {
-            work::save_json(&play_address(name), &take_from_tab(&key));
+        let text = browser::load_from_tab(&key).unwrap_or_default();
+        let address = if let Some(name) = key.strip_prefix("challenge/") {
+            work::save_json(&play_address(name), &text);
+            play_address(name)
         } else if key == PLAYGROUND_SCRIPT {
-            work::save(playground::PAGE, &take_from_tab(&key));
+            work::save(playground::PAGE, &text);
+            playground::PAGE.to_owned()
+        } else {
+            continue;
+        };
+        if work::addresses().contains(&address) {
+            browser::remove_from_tab(&key);
         }
     }
     // The track was known only from the step that was visited last.
@@ -32,16 +49,4 @@ pub(crate) fn migrate() {
     {
         Track::of_address(&address).choose();
     }
-}
-
-fn take(key: &str) -> String {
-    let text = browser::load_text(key).unwrap_or_default();
-    browser::remove_text(key);
-    text
-}
-
-fn take_from_tab(key: &str) -> String {
-    let text = browser::load_from_tab(key).unwrap_or_default();
-    browser::remove_from_tab(key);
-    text
 }

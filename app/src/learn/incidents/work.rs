@@ -70,14 +70,17 @@ pub struct Work {
 }
 
 /// Takes over the entry of an earlier release, which kept the work on one shop of each incident.
-pub fn adopt(name: &str, json: &str) {
+/// Returns the address of that shop; none if the entry is damaged.
+pub fn adopt(name: &str, json: &str) -> Option<String> {
     #[derive(Deserialize)]
     struct Entry {
         shop: StoredShop,
     }
-    let Some(incident) = Incident::named(name) else { return };
-    let Ok(Entry { shop }) = serde_json::from_str(json) else { return };
-    let Some(shop) = CaseShop::parse(incident, shop) else { return };
-    work::save_json(&shop.address(incident), json);
+    let incident = Incident::named(name)?;
+    let Entry { shop } = serde_json::from_str(json).ok()?;
+    let shop = CaseShop::parse(incident, shop)?;
+    let address = shop.address(incident);
+    work::save_json(&address, json);
     shop.open(incident);
+    Some(address)
 }
