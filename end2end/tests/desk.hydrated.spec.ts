@@ -326,7 +326,7 @@ test('a following screen shows a scene before its first step, and a comparison w
   await expect(mirror.getByTestId('dashboard')).toHaveAttribute('data-play', 'ready');
 
   await jump(desk, 2);
-  await expect(mirror.getByTestId('comparison-measure')).toBeDisabled();
+  await expect(mirror.getByTestId('comparison-conclusion')).toContainText('Waiting for the teacher');
   await step(desk, /Measure/);
   await expect(mirror.getByTestId('comparison-conclusion')).toContainText('Measuring');
   await expect(projector.getByTestId('comparison')).toHaveAttribute('data-finished', 'true', { timeout: 120_000 });

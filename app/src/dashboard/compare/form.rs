@@ -10,8 +10,11 @@ use crate::dashboard::stops;
 use crate::platform::reactive::{Each, Live, flag, piece, text};
 use crate::ui::widgets::{Button, Choice, choice};
 
-/// Renders the form.
+/// Renders the form. A following screen has none, because it shows the presenter's comparison.
 pub fn show(compare: Compare) -> AnyView {
+    if compare.shop.connection.is_follower {
+        return ().into_any();
+    }
     let plan = Memo::new(move |_| compare.draft.with(|draft| draft.plan.clone()));
     let (vary, count) =
         (Memo::new(move |_| plan.with(|it| it.vary)), Memo::new(move |_| plan.with(|it| it.values.len())));

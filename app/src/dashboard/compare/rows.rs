@@ -52,6 +52,10 @@ pub fn show(compare: Compare) -> AnyView {
         compare.is_running() && compare.shop.connection.phase.get() == Phase::Reconnecting
     });
     let method = move || {
+        // The advice would give the class the answer, which the projector still withholds.
+        if compare.shop.connection.is_follower && !has_rows() {
+            return String::new();
+        }
         let draft = compare.draft.get();
         format!("{} {}", draft.plan.asks().advice, report::method(&draft.store))
     };
@@ -59,7 +63,7 @@ pub fn show(compare: Compare) -> AnyView {
         <div class="compare-result" data-testid="comparison" data-finished=text(move || shown.with(|it| it.as_ref().is_some_and(|it| it.finished)).to_string())>
             {rows}
             <div class="compare-conclusion" role="status" aria-busy=text(move || compare.is_running().to_string()) data-testid="comparison-conclusion">
-                {piece(move || if is_cut_off.get() { note("fault", CUT_OFF) } else { shown.with(|it| ending(it.as_ref())) })}
+                {piece(move || if is_cut_off.get() { note("fault", CUT_OFF) } else { shown.with(|it| ending(it.as_ref(), compare.shop.connection.is_follower)) })}
             </div>
             <p class="quiet">{text(method)}</p>
             {piece_when(has_rows, move || exports(compare, shown))}
@@ -137,8 +141,11 @@ fn curve(load: &Load, all: Option<&Comparison>, row: Option<&Measurement>) -> An
         .into_any()
 }
 
-fn ending(comparison: Option<&Comparison>) -> AnyView {
+fn ending(comparison: Option<&Comparison>, is_follower: bool) -> AnyView {
     let Some(comparison) = comparison else {
+        if is_follower {
+            return note("quiet", "Waiting for the teacher to measure\u{2026}");
+        }
         return note(
             "quiet",
             "Press Measure. Each value runs in a new scratch shop, and your own traffic pauses meanwhile.",
