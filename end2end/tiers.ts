@@ -75,7 +75,7 @@ const FAST: Record<string, string[]> = {
   'own-lessons.hydrated': ['a talk holds a vote'],
   'path.hydrated': ['the first lesson opens on two buyers', 'Next leads through', 'an answer survives', 'an earlier release stored'],
   'proxy.hydrated': ['blocked websockets'],
-  'playground.hydrated': ['opens with a race', 'manual mode shows a lock wait', 'a link cut between'],
+  'playground.hydrated': ['opens with a race', 'manual mode shows a lock wait', 'a link cut between', 'names what broke it'],
   'questions.hydrated': ['a failed recording', 'share one scale'],
   'race.hydrated': ['a lucky order', 'the fixture orders'],
   'raft.hydrated': ['a holder whose node is cut off'],

@@ -2,6 +2,7 @@
 //!
 //! The style is `style/pages/dashboard-compare.css`.
 
+mod clicker;
 mod draft;
 mod following;
 mod form;

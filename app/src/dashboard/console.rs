@@ -1,6 +1,7 @@
 //! Lays out the console: a running shop with its flow, a card for each subject, and an audit.
 
 mod cards;
+mod clicker;
 mod curve;
 mod flow;
 mod head;
@@ -49,6 +50,8 @@ pub fn page(shop: Shop, engines: Vec<EngineCard>, has_settings: bool) -> AnyView
     triggers::press_named_trigger(shop.connection, shop.measurements, shop.commands);
     let control = RaceControl::new(shop);
     listen_to_keys(shop, control);
+    let sale_control = sale::SaleControl::new(shop);
+    clicker::offer(shop, control, compare, sale_control);
     let shows_sale =
         Memo::new(move |_| shop.layout.wants_sale.get() || shop.status.sale.with(Option::is_some));
     view! {
@@ -70,7 +73,7 @@ pub fn page(shop: Shop, engines: Vec<EngineCard>, has_settings: bool) -> AnyView
                 {cards::row(shop, control, compare)}
             </div>
             {toolbar::show(shop)}
-            {piece_when(move || shows_sale.get(), move || untrack(|| sale::panel(shop)))}
+            {piece_when(move || shows_sale.get(), move || untrack(|| sale::panel(sale_control)))}
             {result::show(shop)}
             {integrity::panels(shop)}
             {settings::footer(shop.connection)}

@@ -1,5 +1,6 @@
 //! Assigns a task, takes the guests' reports, and shows the counts or one attempt on the projector.
 
+use app::frame::clicker::{Offer, Sentence};
 use app::pictures::step_view::FINAL_ROWS;
 use app::pictures::step_view::{Grid, Headline, Program, Rows, StepView, Trace, with_code};
 use axum::Router;
@@ -184,8 +185,9 @@ fn projector_page(state: &AppState, layout: &Layout, headers: &HeaderMap) -> Htm
     let navigation = state.is_teacher(headers).then(|| talk::navigation(state, layout));
     let title = if activity.is_task() { activity.title.as_str() } else { "Join the class" };
     let headline = headline(&activity, &guests);
+    let offer = Offer { sentence: Sentence::plain(&headline), ..Offer::default() }.embed();
     let headline =
-        view! { <p role="status" class="headline" data-testid="room-headline">{headline}</p> }.into_any();
+        view! { <p role="status" class="headline" data-testid="room-headline">{headline}</p> {offer} }.into_any();
     let content = match state.class.roster.shown() {
         Some(attempt) => attempt_view(&attempt),
         None if activity.is_task() => {
