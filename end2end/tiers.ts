@@ -50,7 +50,7 @@ const FAST: Record<string, string[]> = {
   'dashboard-results.hydrated': ['three keys ship'],
   'dashboard.hydrated': ['one click from home', 'breaks the data, Why? explains it', 'a dropped feed', 'five guests'],
   'delivery.hydrated': ['a duplicate ships twice'],
-  'desk.hydrated': ['walks the short talk', 'killed during a vote', 'only the teacher', 'a reload keeps the receipt', 'a finished vote stays', 'plays a lesson'],
+  'desk.hydrated': ['walks the short talk', 'killed during a vote', 'only the teacher', 'a reload keeps the receipt', 'a finished vote stays', 'plays a lesson', 'Back leaves the projector'],
   'diagnosis.hydrated': ['two orders with one key', 'has its answer', 'an unknown incident', 'is not graded'],
   'engine.hydrated': ['PostgreSQL breaks like SQLite'],
   'essentials.hydrated': ['Learn offers', 'numbered along', 'asks for a prediction'],

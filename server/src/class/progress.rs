@@ -187,7 +187,8 @@ fn projector_page(state: &AppState, layout: &Layout, headers: &HeaderMap) -> Htm
     let headline = headline(&activity, &guests);
     let offer = Offer { sentence: Sentence::plain(&headline), ..Offer::default() }.embed();
     let headline =
-        view! { <p role="status" class="headline" data-testid="room-headline">{headline}</p> {offer} }.into_any();
+        view! { <p role="status" class="headline" data-testid="room-headline">{headline}</p> {offer} }
+            .into_any();
     let content = match state.class.roster.shown() {
         Some(attempt) => attempt_view(&attempt),
         None if activity.is_task() => {
