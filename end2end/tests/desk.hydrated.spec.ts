@@ -290,6 +290,7 @@ test('going back onto a finished sale shows its result', async ({ openClass }) =
   await desk.getByTestId('room-back').click();
   await expectReady(desk, 2);
   for (const screen of [projector, phone]) await expect(screen.locator('.is-oversold')).toContainText('Simulated');
+  await expect(projector.getByTestId('sale-simulate')).toBeDisabled();
   await desk.getByTestId('room-again').click();
   await expect(projector.getByTestId('sale')).toHaveAttribute('data-state', 'ready');
 });

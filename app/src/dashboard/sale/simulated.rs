@@ -29,7 +29,16 @@ impl SimulatedBuyers {
 
     /// Whether a sale is open that they have not joined (tracked).
     pub fn can_join(self) -> bool {
-        self.sale().is_some() && countdown(self.status) == 0 && self.joined_sale.get() != self.sale()
+        let has_joined = self.joined_sale.get() == self.sale() || self.hold_a_ticket();
+        self.sale().is_some() && countdown(self.status) == 0 && !has_joined
+    }
+
+    /// Whether one of the buyers has a ticket, which shows after a reload that they have joined (tracked).
+    fn hold_a_ticket(self) -> bool {
+        let names: Vec<_> = (1..=BUYERS).map(simulated_buyer).collect();
+        self.status
+            .sale
+            .with(|sale| sale.iter().flat_map(|sale| &sale.holders).any(|name| names.contains(name)))
     }
 
     pub fn join(self) {
