@@ -291,6 +291,8 @@ test('going back onto a finished sale shows its result', async ({ openClass }) =
   await expectReady(desk, 2);
   for (const screen of [projector, phone]) await expect(screen.locator('.is-oversold')).toContainText('Simulated');
   await expect(projector.getByTestId('sale-simulate')).toBeDisabled();
+  await phone.setViewportSize({ width: 1280, height: 720 });
+  await expect(phone.locator('.is-oversold')).toBeInViewport();
   await desk.getByTestId('room-again').click();
   await expect(projector.getByTestId('sale')).toHaveAttribute('data-state', 'ready');
 });

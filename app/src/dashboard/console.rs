@@ -54,9 +54,13 @@ pub fn page(shop: Shop, engines: Vec<EngineCard>, has_settings: bool) -> AnyView
     clicker::offer(shop, control, compare, sale_control);
     let shows_sale =
         Memo::new(move |_| shop.layout.wants_sale.get() || shop.status.sale.with(Option::is_some));
+    // Only the browser knows whether it follows, so the class is set after hydration.
+    let is_follower = RwSignal::new(false);
+    Effect::new(move || is_follower.set(following::is_follower()));
     view! {
         <div
             class="dashboard"
+            class:follows=flag(move || is_follower.get())
             class:presenting=flag(move || shop.layout.is_presenting.get())
             class:shows-sale=flag(move || shop.layout.wants_sale.get())
             data-testid=testids::DASHBOARD

@@ -103,32 +103,11 @@ pub enum CauseKind {
     CursorSkipped,
     /// A cache kept a value that the database no longer has.
     StaleCache,
+    /// Without any race, a session ran before the one that it depends on.
+    WrongOrder,
 }
 
 impl CauseKind {
-    /// Every kind.
-    pub const ALL: &[Self] = &[
-        Self::LostUpdate,
-        Self::CheckThenAct,
-        Self::DuplicateInsert,
-        Self::UniqueViolation,
-        Self::WriteSkew,
-        Self::ReadSkew,
-        Self::StaleSnapshot,
-        Self::Deadlock,
-        Self::SerializationFailure,
-        Self::StaleOverwrite,
-        Self::RepeatedWork,
-        Self::CrashBetweenCommits,
-        Self::HandledTwice,
-        Self::AcknowledgedBeforeWork,
-        Self::QueuedBeforeCommit,
-        Self::LeaseLost,
-        Self::EventLost,
-        Self::CursorSkipped,
-        Self::StaleCache,
-    ];
-
     /// The anomaly's name, in lower case.
     pub fn name(self) -> &'static str {
         match self {
@@ -151,6 +130,7 @@ impl CauseKind {
             Self::EventLost => "event lost between commit and publish",
             Self::CursorSkipped => "cursor skipped a late commit",
             Self::StaleCache => "stale cache",
+            Self::WrongOrder => "wrong order",
         }
     }
 }

@@ -325,7 +325,7 @@ async fn a_serial_run_has_its_order_as_the_cause_and_no_race() {
         );
         let cause = on_sqlite(&sessions).await.explanation.unwrap().cause.unwrap();
         let sentence = format!("second came too early: {effect}, and it had ended before first began.");
-        assert_eq!((cause.sentence, cause.kind), (sentence, None));
+        assert_eq!((cause.sentence, cause.kind), (sentence, Some(CauseKind::WrongOrder)));
     }
 }
 

@@ -88,9 +88,8 @@ fn assert_serial_run_has_no_race(title: &str, report: &Report) {
     let Some(cause) = report.explanation.as_ref().and_then(|explanation| explanation.cause.as_ref()) else {
         return;
     };
-    let is_about_order =
-        ["came too early", "one after the other"].iter().any(|words| cause.sentence.contains(words));
-    assert!(is_about_order && cause.kind.is_none(), "{title}: {cause:?}");
+    let is_repeat = cause.kind.is_none() && cause.sentence.contains("one after the other");
+    assert!(is_repeat || cause.kind == Some(sql_check::CauseKind::WrongOrder), "{title}: {cause:?}");
 }
 
 /// Asserts that each false invariant shows its values, under names instead of SQL expressions.

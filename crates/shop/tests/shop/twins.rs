@@ -261,7 +261,7 @@ fn check_story(scene: &SceneSpec, report: &Report) {
     let trouble = if kind == Some(CauseKind::CrashBetweenCommits) {
         Trouble::Crash
     } else if sql_check::is_serial(&report.counterexample) {
-        assert_eq!(kind, None, "{}", scene.name);
+        assert!(matches!(kind, None | Some(CauseKind::WrongOrder)), "{} blames a race: {kind:?}", scene.name);
         Trouble::SerialOrder
     } else {
         Trouble::Race

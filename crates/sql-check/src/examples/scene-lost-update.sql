@@ -6,6 +6,8 @@
 create table stock (product text primary key, amount int not null, version int not null);
 create table orders (product text not null);
 create table crash (missing int not null);
+-- Unlike the scene, this script starts with one unit. A fix must
+-- therefore also refuse the second buyer.
 insert into stock values ('console', 1, 0);
 
 -- @session buyer x2

@@ -274,6 +274,7 @@ impl Suspect {
             format!("{reader} came too early: {effect}, and it had ended before {writer} began."),
             steps,
         )
+        .with_kind(CauseKind::WrongOrder)
     }
 
     /// The writes that the read may have missed: those of the transaction to the same table. The experiment moves them

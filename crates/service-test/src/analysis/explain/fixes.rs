@@ -58,6 +58,8 @@ pub(super) fn choose(history: &History, pattern: Option<Pattern>, candidate: &Ca
         (CauseKind::EventLost, _) => Some(registry::OUTBOX),
         (CauseKind::CursorSkipped, _) => Some(registry::MARK_EACH_ROW),
         (CauseKind::StaleCache, _) => Some(registry::CACHE_GENERATION),
+        // Only `check` names this kind. A service's early message has a pattern.
+        (CauseKind::WrongOrder, _) => None,
     }
 }
 
