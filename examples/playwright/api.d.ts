@@ -551,7 +551,10 @@ export interface components {
             cut: components["schemas"]["SystemLink"][];
             /** @description Consumers that stall, from 0. */
             stalled: number[];
-            /** @description Engines that do not answer although no trigger cut them: `database`, `broker` or `locks`, with the error. */
+            /**
+             * @description Engines that do not answer although no trigger cut them: `database`, `broker` or `locks`, with the error.
+             *     `disk` is among them while the database's disk refuses writes.
+             */
             unreachable: {
                 [key: string]: string;
             };
