@@ -40,7 +40,7 @@ services:
 
   kafka:
     profiles: [full]
-    image: docker.io/apache/kafka:4.1.0
+    image: docker.io/apache/kafka:4.4.0
     attach: false
     networks:
       default:

@@ -27,7 +27,7 @@ for name in graphile boss bare; do psql -q "$url" -c "create database rival_$nam
 rival() { echo "${url%/*}/rival_$1"; }
 
 cp "$here"/rival-queue-*.mjs "$folder"
-(cd "$folder" && npm install --silent --no-audit --no-fund node@22 graphile-worker@0.18 pg-boss@12 pg@8)
+(cd "$folder" && npm install --silent --no-audit --no-fund node@26 graphile-worker@0.18 pg-boss@12 pg@8)
 node=$folder/node_modules/.bin/node
 
 queue() { # NAME -> jobs per second

@@ -1,6 +1,6 @@
 //! Implements a lock service for one run on three in-process openraft nodes.
 //!
-//! openraft elects the leader, and commits nothing without a majority (<https://docs.rs/openraft/0.9.26>). The nodes
+//! openraft elects the leader, and commits nothing without a majority (<https://docs.rs/openraft/0.10.2>). The nodes
 //! live in this process, keep their logs in memory, and end with the run. Their links are function calls, which a
 //! fault can cut. Each actor's client talks to one node, which forwards requests to the leader if it can reach it.
 //! Clients wait in a replicated queue (`table`); the first holds the lock while its heartbeats arrive. The fencing
@@ -13,7 +13,6 @@ mod network;
 mod table;
 
 use std::collections::BTreeMap;
-use std::io::Cursor;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -24,7 +23,7 @@ use crate::backends::store::BackendError;
 use cluster::Cluster;
 
 /// openraft's version in Cargo.lock.
-const VERSION: &str = "0.9.26";
+const VERSION: &str = "0.10.2";
 /// The nodes' numbers.
 const NODES: [u64; 3] = [1, 2, 3];
 
@@ -34,7 +33,7 @@ openraft::declare_raft_types!(
 );
 
 /// A Raft node.
-type Node = openraft::Raft<Types>;
+type Node = openraft::Raft<Types, log::Machine>;
 
 /// One run's Raft cluster, as a lock service.
 pub struct RaftRun {

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
-use openraft::error::{CheckIsLeaderError, RaftError};
-use openraft::{Config, EmptyNode, SnapshotPolicy};
+use openraft::async_runtime::WatchReceiver;
+use openraft::{Config, EmptyNode, ReadPolicy, SnapshotPolicy};
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
@@ -178,10 +178,8 @@ impl Cluster {
         let node = self.wires.node(number).ok_or(None)?;
         // A leader that has lost its majority does not know it, and would keep the command for later. So it first asks
         // the others whether it still leads.
-        node.ensure_linearizable().await.map_err(|error| match error {
-            RaftError::APIError(CheckIsLeaderError::ForwardToLeader(to)) => to.leader_id,
-            _ => None,
-        })?;
+        let confirmed = node.ensure_linearizable(ReadPolicy::ReadIndex).await;
+        confirmed.map_err(|error| error.forward_to_leader().and_then(|to| to.leader_id))?;
         let command = Command {
             now_ms: milliseconds(self.began.elapsed()),
             lease_ms: milliseconds(self.lease),
@@ -189,11 +187,9 @@ impl Cluster {
         };
         appends.fetch_add(1, Ordering::Relaxed);
         let written = node.client_write(command).await;
-        written.map(|written| written.data).map_err(|error| {
-            error
-                .forward_to_leader()
-                .and_then(|to: &openraft::error::ForwardToLeader<u64, EmptyNode>| to.leader_id)
-        })
+        written
+            .map(|written| written.data)
+            .map_err(|error| error.forward_to_leader().and_then(|to| to.leader_id))
     }
 
     /// Waits until all connected nodes follow one leader, and no silent client is queued. Returns at once if they are
@@ -227,7 +223,7 @@ impl Cluster {
             .iter()
             .map(|&node| {
                 let node = self.wires.node(node)?;
-                let metrics = node.metrics().borrow().clone();
+                let metrics = node.metrics().borrow_watched().clone();
                 Some((metrics.current_leader?, metrics.current_term))
             })
             .collect();

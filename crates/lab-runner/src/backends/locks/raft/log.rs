@@ -2,23 +2,27 @@
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
-use std::io::Cursor;
+use std::io;
 use std::ops::RangeBounds;
 use std::sync::Arc;
 
-use openraft::storage::{LogFlushed, LogState, RaftLogStorage, RaftStateMachine, Snapshot};
-use openraft::{
-    AnyError, Entry, EntryPayload, LogId, RaftLogReader, RaftSnapshotBuilder, SnapshotMeta, StorageError,
-    StorageIOError, StoredMembership, Vote,
+use futures::{Stream, TryStreamExt};
+use openraft::storage::{EntryResponder, IOFlushed, LogState, RaftLogStorage, RaftStateMachine};
+use openraft::type_config::alias::{
+    EntryOf, LogIdOf, SnapshotMetaOf, SnapshotOf, StoredMembershipOf, VoteOf,
 };
+use openraft::{EntryPayload, RaftLogReader, RaftSnapshotBuilder};
 use parking_lot::{Mutex, MutexGuard};
 
 use super::Types;
 use super::table::{OpResult, Table};
 
-type Id = LogId<u64>;
-type StoreError = StorageError<u64>;
-type Members = StoredMembership<u64, openraft::EmptyNode>;
+type Id = LogIdOf<Types>;
+type Entry = EntryOf<Types>;
+type Vote = VoteOf<Types>;
+type Members = StoredMembershipOf<Types>;
+/// A copy of the lock table. The nodes share a process, so it needs no encoding.
+pub(super) type Snapshot = SnapshotOf<Types, Table>;
 
 /// A node's log and vote.
 #[derive(Clone, Default)]
@@ -26,8 +30,8 @@ pub(super) struct Log(Arc<Mutex<LogData>>);
 
 #[derive(Default)]
 struct LogData {
-    vote: Option<Vote<u64>>,
-    entries: BTreeMap<u64, Entry<Types>>,
+    vote: Option<Vote>,
+    entries: BTreeMap<u64, Entry>,
     purged: Option<Id>,
 }
 
@@ -41,15 +45,19 @@ impl RaftLogReader<Types> for Log {
     async fn try_get_log_entries<R: RangeBounds<u64> + Clone + Debug + Send>(
         &mut self,
         range: R,
-    ) -> Result<Vec<Entry<Types>>, StoreError> {
+    ) -> io::Result<Vec<Entry>> {
         Ok(self.data().entries.range(range).map(|(_, entry)| entry.clone()).collect())
+    }
+
+    async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
+        Ok(self.data().vote)
     }
 }
 
 impl RaftLogStorage<Types> for Log {
     type LogReader = Self;
 
-    async fn get_log_state(&mut self) -> Result<LogState<Types>, StoreError> {
+    async fn get_log_state(&mut self) -> io::Result<LogState<Types>> {
         let data = self.data();
         let last = data.entries.last_key_value().map(|(_, entry)| entry.log_id);
         Ok(LogState { last_purged_log_id: data.purged, last_log_id: last.or(data.purged) })
@@ -59,31 +67,27 @@ impl RaftLogStorage<Types> for Log {
         self.clone()
     }
 
-    async fn save_vote(&mut self, vote: &Vote<u64>) -> Result<(), StoreError> {
+    async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
         self.data().vote = Some(*vote);
         Ok(())
     }
 
-    async fn read_vote(&mut self) -> Result<Option<Vote<u64>>, StoreError> {
-        Ok(self.data().vote)
-    }
-
-    async fn append<I>(&mut self, entries: I, written: LogFlushed<Types>) -> Result<(), StoreError>
+    async fn append<I>(&mut self, entries: I, written: IOFlushed<Types>) -> io::Result<()>
     where
-        I: IntoIterator<Item = Entry<Types>> + Send,
+        I: IntoIterator<Item = Entry> + Send,
         I::IntoIter: Send,
     {
         self.data().entries.extend(entries.into_iter().map(|entry| (entry.log_id.index, entry)));
-        written.log_io_completed(Ok(()));
+        written.io_completed(Ok(()));
         Ok(())
     }
 
-    async fn truncate(&mut self, from: Id) -> Result<(), StoreError> {
-        self.data().entries.split_off(&from.index);
+    async fn truncate_after(&mut self, last: Option<Id>) -> io::Result<()> {
+        self.data().entries.split_off(&last.map_or(0, |last| last.index + 1));
         Ok(())
     }
 
-    async fn purge(&mut self, upto: Id) -> Result<(), StoreError> {
+    async fn purge(&mut self, upto: Id) -> io::Result<()> {
         let mut data = self.data();
         data.entries = data.entries.split_off(&(upto.index + 1));
         data.purged = Some(upto);
@@ -100,7 +104,7 @@ struct Applied {
     last: Option<Id>,
     members: Members,
     table: Table,
-    snapshot: Option<(SnapshotMeta<u64, openraft::EmptyNode>, Vec<u8>)>,
+    snapshot: Option<Snapshot>,
 }
 
 impl Machine {
@@ -109,76 +113,70 @@ impl Machine {
     }
 }
 
+impl Applied {
+    fn apply(&mut self, entry: Entry) -> OpResult {
+        self.last = Some(entry.log_id);
+        match entry.payload {
+            EntryPayload::Blank => OpResult::Nothing,
+            EntryPayload::Normal(command) => self.table.apply(entry.log_id.leader_id.term, command),
+            EntryPayload::Membership(members) => {
+                self.members = Members::new(Some(entry.log_id), members);
+                OpResult::Nothing
+            }
+        }
+    }
+}
+
 impl RaftSnapshotBuilder<Types> for Machine {
-    async fn build_snapshot(&mut self) -> Result<Snapshot<Types>, StoreError> {
+    type SnapshotData = Table;
+
+    async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
         let mut applied = self.applied();
-        let bytes = serde_json::to_vec(&applied.table)
-            .map_err(|error| StorageIOError::write_snapshot(None, AnyError::new(&error)))?;
-        let meta = SnapshotMeta {
-            last_log_id: applied.last,
-            last_membership: applied.members.clone(),
-            snapshot_id: applied.last.map_or_else(|| "empty".into(), |last| last.to_string()),
-        };
-        applied.snapshot = Some((meta.clone(), bytes.clone()));
-        Ok(Snapshot { meta, snapshot: Box::new(Cursor::new(bytes)) })
+        let meta =
+            SnapshotMetaOf::<Types> { last_log_id: applied.last, last_membership: applied.members.clone() };
+        let snapshot = Snapshot { meta, snapshot: applied.table.clone() };
+        applied.snapshot = Some(snapshot.clone());
+        Ok(snapshot)
     }
 }
 
 impl RaftStateMachine<Types> for Machine {
+    type SnapshotData = Table;
     type SnapshotBuilder = Self;
 
-    async fn applied_state(&mut self) -> Result<(Option<Id>, Members), StoreError> {
+    async fn applied_state(&mut self) -> io::Result<(Option<Id>, Members)> {
         let applied = self.applied();
         Ok((applied.last, applied.members.clone()))
     }
 
-    async fn apply<I>(&mut self, entries: I) -> Result<Vec<OpResult>, StoreError>
+    async fn apply<S>(&mut self, mut entries: S) -> io::Result<()>
     where
-        I: IntoIterator<Item = Entry<Types>> + Send,
-        I::IntoIter: Send,
+        S: Stream<Item = io::Result<EntryResponder<Types>>> + Unpin + Send,
     {
-        let mut applied = self.applied();
-        let apply = |entry: Entry<Types>| {
-            applied.last = Some(entry.log_id);
-            match entry.payload {
-                EntryPayload::Blank => OpResult::Nothing,
-                EntryPayload::Normal(command) => {
-                    applied.table.apply(entry.log_id.leader_id.get_term(), command)
-                }
-                EntryPayload::Membership(members) => {
-                    applied.members = StoredMembership::new(Some(entry.log_id), members);
-                    OpResult::Nothing
-                }
+        while let Some((entry, responder)) = entries.try_next().await? {
+            let result = self.applied().apply(entry);
+            if let Some(responder) = responder {
+                responder.send(result);
             }
-        };
-        Ok(entries.into_iter().map(apply).collect())
+        }
+        Ok(())
     }
 
     async fn get_snapshot_builder(&mut self) -> Self {
         self.clone()
     }
 
-    async fn begin_receiving_snapshot(&mut self) -> Result<Box<Cursor<Vec<u8>>>, StoreError> {
-        Ok(Box::default())
-    }
-
-    async fn install_snapshot(
-        &mut self,
-        meta: &SnapshotMeta<u64, openraft::EmptyNode>,
-        snapshot: Box<Cursor<Vec<u8>>>,
-    ) -> Result<(), StoreError> {
-        let bytes = snapshot.into_inner();
-        let table = serde_json::from_slice(&bytes)
-            .map_err(|error| StorageIOError::read_snapshot(Some(meta.signature()), AnyError::new(&error)))?;
-        let mut applied = self.applied();
-        (applied.last, applied.members, applied.table) =
-            (meta.last_log_id, meta.last_membership.clone(), table);
-        applied.snapshot = Some((meta.clone(), bytes));
+    async fn install_snapshot(&mut self, meta: &SnapshotMetaOf<Types>, table: Table) -> io::Result<()> {
+        *self.applied() = Applied {
+            last: meta.last_log_id,
+            members: meta.last_membership.clone(),
+            table: table.clone(),
+            snapshot: Some(Snapshot { meta: meta.clone(), snapshot: table }),
+        };
         Ok(())
     }
 
-    async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot<Types>>, StoreError> {
-        let snapshot = self.applied().snapshot.clone();
-        Ok(snapshot.map(|(meta, bytes)| Snapshot { meta, snapshot: Box::new(Cursor::new(bytes)) }))
+    async fn get_current_snapshot(&mut self) -> io::Result<Option<Snapshot>> {
+        Ok(self.applied().snapshot.clone())
     }
 }

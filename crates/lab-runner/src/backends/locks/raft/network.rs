@@ -5,14 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::EmptyNode;
-use openraft::error::{InstallSnapshotError, RPCError, RaftError, RemoteError, Unreachable};
-use openraft::network::{Backoff, RPCOption, RaftNetwork, RaftNetworkFactory};
-use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, InstallSnapshotRequest, InstallSnapshotResponse,
-    VoteRequest, VoteResponse,
-};
+use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
+use openraft::network::{Backoff, RPCOption, RaftNetworkFactory, RaftNetworkV2};
+use openraft::raft::{AppendEntriesRequest, AppendResult, SnapshotResponse, VoteRequest, VoteResponse};
+use openraft::type_config::alias::VoteOf;
 use parking_lot::Mutex;
 
+use super::log::Snapshot;
+use super::table::Table;
 use super::{Node, Types};
 
 /// The delay before a node calls an unreachable node again.
@@ -98,52 +98,47 @@ impl RaftNetworkFactory<Types> for ConnectionFactory {
     }
 }
 
-type CallError<E> = RPCError<u64, EmptyNode, RaftError<u64, E>>;
-
 impl NodeConnection {
-    #[expect(clippy::result_large_err, reason = "openraft asks for this error")]
-    fn to_rpc_result<T, E: std::error::Error>(
+    /// Calls the other node. One that has stopped is as unreachable as one that is cut off.
+    async fn call<T, E: std::error::Error + 'static>(
         &self,
-        answer: Result<Result<T, RaftError<u64, E>>, Cut>,
-    ) -> Result<T, CallError<E>> {
-        match answer {
-            Ok(answer) => {
-                answer.map_err(|error| RPCError::RemoteError(RemoteError::new(self.ends[1], error)))
-            }
-            Err(cut) => Err(RPCError::Unreachable(Unreachable::new(&cut))),
-        }
+        call: impl AsyncFnOnce(Node) -> Result<T, E>,
+    ) -> Result<T, Unreachable<Types>> {
+        let answer = self.wires.call(self.ends, call).await.map_err(|cut| Unreachable::new(&cut))?;
+        answer.map_err(|stopped| Unreachable::new(&stopped))
     }
 }
 
-impl RaftNetwork<Types> for NodeConnection {
+impl RaftNetworkV2<Types> for NodeConnection {
+    type SnapshotData = Table;
+
     async fn append_entries(
         &mut self,
         rpc: AppendEntriesRequest<Types>,
         _option: RPCOption,
-    ) -> Result<AppendEntriesResponse<u64>, RPCError<u64, EmptyNode, RaftError<u64>>> {
-        let answer = self.wires.call(self.ends, async |node| node.append_entries(rpc).await).await;
-        self.to_rpc_result(answer)
+    ) -> Result<AppendResult<Types>, RPCError<Types>> {
+        Ok(self.call(async |node| node.append_entries(rpc).await).await?)
     }
 
-    async fn install_snapshot(
+    async fn full_snapshot(
         &mut self,
-        rpc: InstallSnapshotRequest<Types>,
+        vote: VoteOf<Types>,
+        snapshot: Snapshot,
+        _cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
         _option: RPCOption,
-    ) -> Result<InstallSnapshotResponse<u64>, CallError<InstallSnapshotError>> {
-        let answer = self.wires.call(self.ends, async |node| node.install_snapshot(rpc).await).await;
-        self.to_rpc_result(answer)
+    ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
+        Ok(self.call(async |node| node.install_full_snapshot(vote, snapshot).await).await?)
     }
 
     async fn vote(
         &mut self,
-        rpc: VoteRequest<u64>,
+        rpc: VoteRequest<Types>,
         _option: RPCOption,
-    ) -> Result<VoteResponse<u64>, RPCError<u64, EmptyNode, RaftError<u64>>> {
-        let answer = self.wires.call(self.ends, async |node| node.vote(rpc).await).await;
-        self.to_rpc_result(answer)
+    ) -> Result<VoteResponse<Types>, RPCError<Types>> {
+        Ok(self.call(async |node| node.vote(rpc).await).await?)
     }
 
-    fn backoff(&self) -> Backoff {
-        Backoff::new(std::iter::repeat(RETRY_DELAY))
+    fn backoff(&self) -> Option<Backoff> {
+        Some(Backoff::new(std::iter::repeat(RETRY_DELAY)))
     }
 }

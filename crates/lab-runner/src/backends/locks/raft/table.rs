@@ -4,8 +4,7 @@
 //! command, set by the proposing node; this code reads no clock.
 
 use std::collections::BTreeMap;
-
-use serde::{Deserialize, Serialize};
+use std::fmt;
 
 /// The longest queue for one lock: more than a run has actors.
 const QUEUE_MAX: usize = 256;
@@ -13,7 +12,7 @@ const QUEUE_MAX: usize = 256;
 const LOCKS_MAX: usize = 1_024;
 
 /// An entry of the log.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Command {
     /// When it was proposed, by the proposing node's clock, in milliseconds since the run's nodes were started.
     pub now_ms: u64,
@@ -23,8 +22,15 @@ pub(super) struct Command {
     pub op: Op,
 }
 
+/// openraft prints commands in its logs.
+impl fmt::Display for Command {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{:?} at {} ms", self.op, self.now_ms)
+    }
+}
+
 /// An operation on the lock table.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Op {
     /// Requests a lock, and joins its queue.
     Acquire { name: String, client: String },
@@ -37,7 +43,7 @@ pub(super) enum Op {
 }
 
 /// The result of an operation.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum OpResult {
     /// The client holds the lock, with this fencing token.
     Granted(i64),
@@ -54,7 +60,7 @@ pub(super) enum OpResult {
 }
 
 /// The locks and their queues.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Table {
     names: BTreeMap<String, LockQueue>,
     /// The latest time of any command.
@@ -63,14 +69,14 @@ pub(super) struct Table {
     term: u64,
 }
 
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 struct LockQueue {
     /// The token of the latest grant. Tokens begin at 1, and a row's first fence is 0.
     token: i64,
     clients: Vec<QueuedClient>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 struct QueuedClient {
     client: String,
     /// The time until which the client counts as alive.

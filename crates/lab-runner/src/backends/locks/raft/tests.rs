@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use openraft::StorageError;
-use openraft::testing::{StoreBuilder, Suite};
+use openraft::testing::log::{StoreBuilder, Suite};
 
 use super::cluster::Cluster;
 use super::log::{Log, Machine};
@@ -21,14 +21,14 @@ fn version_matches_cargo_lock() {
 struct Stores;
 
 impl StoreBuilder<Types, Log, Machine> for Stores {
-    async fn build(&self) -> Result<((), Log, Machine), StorageError<u64>> {
+    async fn build(&self) -> Result<((), Log, Machine), StorageError<Types>> {
         Ok(((), Log::default(), Machine::default()))
     }
 }
 
-#[test]
-fn storage_passes_the_openraft_suite() {
-    let passed = Suite::<Types, Log, Machine, Stores, ()>::test_all(Stores);
+#[tokio::test]
+async fn storage_passes_the_openraft_suite() {
+    let passed = Suite::<Types, Log, Machine, Stores, ()>::test_all(Stores).await;
     assert!(passed.is_ok(), "{passed:?}");
 }
 
