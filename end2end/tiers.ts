@@ -50,7 +50,7 @@ const FAST: Record<string, string[]> = {
   'dashboard-results.hydrated': ['three keys ship'],
   'dashboard.hydrated': ['one click from home', 'breaks the data, Why? explains it', 'a dropped feed', 'five guests'],
   'delivery.hydrated': ['a duplicate ships twice'],
-  'desk.hydrated': ['walks the short talk', 'killed during a vote', 'only the teacher', 'a reload keeps the receipt', 'a finished vote stays', 'plays a lesson', 'Back leaves the projector'],
+  'desk.hydrated': ['walks the short talk', 'killed during a vote', 'only the teacher', 'a finished vote stays', 'plays a lesson', 'Back leaves the projector'],
   'diagnosis.hydrated': ['two orders with one key', 'has its answer', 'an unknown incident', 'is not graded'],
   'engine.hydrated': ['PostgreSQL breaks like SQLite'],
   'essentials.hydrated': ['Learn offers', 'numbered along', 'asks for a prediction'],
@@ -113,8 +113,11 @@ const FAST: Record<string, string[]> = {
   'wrong-rows.hydrated': ['Replay with the fix', 'a count of two kinds'],
 };
 
-/** The spec files that only the full tier runs. The static site's tests wait for an export, and the whole wasm's for the builder. */
-const FULL_ONLY = [/(^| )(static-site|whole-wasm)\.hydrated\.spec\.ts /, /\.browsers\.spec\.ts /];
+/** The spec files that only the full tier runs. The static site's tests wait for an export, the whole wasm's for the builder, and the live system's for a search. */
+const FULL_ONLY = [/(^| )(static-site|whole-wasm|live-system)\.hydrated\.spec\.ts /, /\.browsers\.spec\.ts /];
+
+/** The tag of a test that measures a rate, and so needs the machine for itself. */
+const ALONE = /@alone/;
 
 const escaped = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
 
@@ -133,15 +136,18 @@ function tests(name: string, choice: 'with' | 'without', titles: string[]): RegE
 
 const journeys = (): RegExp[] => Object.entries(JOURNEYS).map(([name, title]) => tests(name, 'with', [title]));
 
-/** The tests to choose from. `./dev test` sets the part to `journeys`. */
+/** The tests to choose from. `./dev test` sets the part to `journeys`, and the full tier's last step to `alone`. */
 export function chosen(): RegExp[] {
-  return process.env.INTERLEAVE_TEST_PART === 'journeys' ? journeys() : [/./];
+  const part = process.env.INTERLEAVE_TEST_PART;
+  if (part === 'alone') return [ALONE];
+  return part === 'journeys' ? journeys() : [/./];
 }
 
 /** The tests to leave out. `./dev` sets the tier and the part; Playwright started directly leaves out nothing. */
 export function leftOut(): RegExp[] {
   const { INTERLEAVE_TEST_TIER: tier, INTERLEAVE_TEST_PART: part } = process.env;
-  if (tier !== 'fast' || part === 'journeys') return [];
+  if (tier === undefined || part === 'journeys' || part === 'alone') return [];
+  if (tier === 'full') return [ALONE];
   const fullTierOnly = Object.entries(FAST).map(([name, titles]) => tests(name, 'without', titles)).concat(FULL_ONLY);
   return part === 'more' ? [...fullTierOnly, ...journeys()] : fullTierOnly;
 }

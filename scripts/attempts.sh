@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # The variables of a step belong to steps.sh.
-# Sourced by ./dev: runs the steps of a test run, goes on after a failure, and names the failed tests at the end.
+# Sourced by ./dev: runs the steps of a test run, goes on after a failure, and ends with the failed tests and
+# the totals.
 
 # The summary names at most this many failed tests. The output above it has all of them.
 readonly FAILED_TESTS_SHOWN_MAX=40
@@ -9,6 +10,8 @@ readonly FAILED_TESTS_SHOWN_MAX=40
 steps_not_passed=
 # The file that collects the names of failed tests. It is a file because steps run in subshells.
 failed_tests=
+# The file that collects the numbers of tests, in lines such as "12 passed".
+test_counts=
 
 # attempt NAME COMMAND...: like `step`, but the script goes on after a failure.
 #
@@ -17,6 +20,7 @@ failed_tests=
 attempt() {
     local status
     [ -n "$failed_tests" ] || failed_tests=$(mktemp)
+    [ -n "$test_counts" ] || test_counts=$(mktemp)
     begin_step "$1"
     set +e
     (
@@ -25,10 +29,15 @@ attempt() {
     )
     status=$?
     set -e
-    if [ "$status" = 0 ]; then
+    end_attempt "$status"
+}
+
+# end_attempt STATUS: ends the step that is running.
+end_attempt() {
+    if [ "$1" = 0 ]; then
         end_step ok
     else
-        steps_not_passed+=$1$'\n'
+        steps_not_passed+=$step_running$'\n'
         end_step FAILED
     fi
 }
@@ -52,16 +61,35 @@ leave_out() {
     end_step "$2"
 }
 
+without_colours() { sed -e $'s/\033\\[[0-9;]*m//g'; }
+
 # Reads the output of cargo test, unittest or Playwright, and prints the failed tests.
 find_failed_tests() {
-    sed -e $'s/\033\\[[0-9;]*m//g' | sed -n -E \
+    without_colours | sed -n -E \
         -e 's/^test (.+) \.\.\. FAILED.*/\1/p' \
         -e 's/^error: (doc)?test failed, to rerun pass .(.+).$/  (in \2)/p' \
         -e 's/^(FAIL|ERROR): [^ ]+ \(([^)]+)\).*/\2/p' \
         -e 's/^ +✘ +[0-9]+ (.+) \([0-9.]+[a-z]+\)$/\1/p' | uniq
 }
 
-# recording_failures COMMAND...: runs a test runner, and records its failed tests for the summary.
+# Reads the same output, and prints lines such as "12 passed", "1 failed" and "3 skipped".
+find_test_counts() {
+    without_colours | awk '
+        /^test result: / { print $4, "passed"; print $6, "failed"; print $8, "skipped" }
+        /^  [0-9]+ (passed|failed|skipped)( \(.*\))?$/ { print $1, $2 }
+        /^Ran [0-9]+ tests? in / { print $2, "passed" }
+        # unittest counts all tests first, and then those that did not pass, as in "FAILED (failures=1, skipped=2)".
+        /^(OK|FAILED) \(.*=/ {
+            count = split($0, words, /[ (),=]+/)
+            for (i = 2; i + 1 < count; i += 2) {
+                print -words[i + 1], "passed"
+                print words[i + 1], (words[i] == "skipped" ? "skipped" : "failed")
+            }
+        }
+    '
+}
+
+# recording_failures COMMAND...: runs a test runner, and records its failed tests and its counts for the summary.
 recording_failures() {
     local log status=0
     log=$(mktemp)
@@ -69,6 +97,7 @@ recording_failures() {
     if [ "$status" != 0 ] && [ -n "$failed_tests" ]; then
         find_failed_tests <"$log" | sed "s/^/$step_running: /" >>"$failed_tests"
     fi
+    if [ -n "$test_counts" ]; then find_test_counts <"$log" >>"$test_counts"; fi
     rm -f "$log"
     return "$status"
 }
@@ -84,6 +113,18 @@ print_failed_tests() {
         [ "$count" -le "$FAILED_TESTS_SHOWN_MAX" ] || echo "  and $((count - FAILED_TESTS_SHOWN_MAX)) more"
     fi
     rm -f "$failed_tests"
+}
+
+# print_totals STATUS: the last line of a test run. A step such as a linter may have failed although no test has.
+print_totals() {
+    local result=ok
+    [ -n "$test_counts" ] || return 0
+    [ "$1" = 0 ] || result=FAILED
+    awk -v result="$result" '
+        { sum[$2] += $1 }
+        END { printf "\n%s: %d passed, %d failed, %d skipped\n", result, sum["passed"], sum["failed"], sum["skipped"] }
+    ' "$test_counts"
+    rm -f "$test_counts"
 }
 
 all_passed() { [ -z "$steps_not_passed" ]; }

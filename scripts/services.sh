@@ -129,9 +129,8 @@ check_services() {
     after "service packages" attempt "service types" check_service_types
 }
 
-# `check_services` must have run.
+# `check_services` and the step "program" must have run.
 attempt_service_tests() {
-    attempt "program" compile_host --example sqlx_service
     after "service packages" after "program" attempt "service tests" run_service_tests
     if is_full_tier; then after "service packages" after "program" attempt "frameworks and brokers" run_framework_tests; fi
 }
@@ -142,5 +141,6 @@ test_services() {
     step "node" need_node
     need_openssl
     check_services
+    attempt "program" compile_host --example sqlx_service
     attempt_service_tests
 }

@@ -15,16 +15,28 @@ type Comparison = {
 const COMPARISON_MS_MAX = 120_000;
 const QUESTIONS = { writes: ['locks', 'backoff'], outbox: ['polling'], ordering: ['consumers', 'retries'], duplicates: ['retention', 'timeout', 'storm'] };
 
-/** Presses Measure, and returns the API's result once the page has it. A busy machine gives no conclusion. */
+/** A pause of the machine can spoil one measurement. If it spoils them all, the shop itself has become too slow. */
+const MEASUREMENTS_MAX = 3;
+
+/** Presses Measure until a measurement is not overloaded, and returns the API's result once the page shows its conclusion. */
 async function measure(lab: Lab): Promise<Comparison> {
   test.slow();
   lab.watch.allow(/status of 429/);
-  await lab.at('comparison-measure').click();
-  await expect(lab.at('comparison')).toHaveAttribute('data-finished', 'true', { timeout: COMPARISON_MS_MAX });
-  const result: Comparison = await (await lab.page.request.get(`${await systemPath(lab.page)}/comparisons/1`)).json();
-  expect(result.error ?? null).toBeNull();
-  await expect(lab.at('comparison-conclusion')).toContainText(result.overloaded ? 'no conclusion' : result.conclusion!.statements[0]!.claim);
-  return result;
+  for (let number = 1; number <= MEASUREMENTS_MAX; number++) {
+    const address = `${await systemPath(lab.page)}/comparisons/${number}`;
+    const read = async (): Promise<Comparison> => (await lab.page.request.get(address)).json();
+    await lab.at('comparison-measure').click();
+    await expect.poll(read, { timeout: COMPARISON_MS_MAX }).toMatchObject({ finished: true });
+    const result = await read();
+    expect(result.error ?? null).toBeNull();
+    if (result.overloaded) {
+      await expect(lab.at('comparison-conclusion')).toContainText('no conclusion');
+      continue;
+    }
+    await expect(lab.at('comparison-conclusion')).toContainText(result.conclusion!.statements[0]!.claim);
+    return result;
+  }
+  throw new Error(`all ${MEASUREMENTS_MAX} measurements were overloaded`);
 }
 
 test.use({ viewport: { width: 1366, height: 650 }, contextOptions: { reducedMotion: 'reduce' } });
@@ -60,10 +72,11 @@ test('a bad link says what is allowed', async ({ lab }) => {
   }
 });
 
-test('a measurement has the rows of the API, as Markdown and CSV too, and Watch takes a row to the shop', async ({ lab, page, context }) => {
+test('a measurement has the rows of the API, as Markdown and CSV too, and Watch takes a row to the shop', { tag: '@alone' }, async ({ lab, page, context }) => {
   await context.grantPermissions(['clipboard-read', 'clipboard-write']);
   await open(lab, 'orders_per_s=0&compare=consumers&values=1,2');
   const { rows } = await measure(lab);
+  await expect(lab.at('comparison-conclusion')).toContainText('rose from');
   expect(rows).toMatchObject([{ value: 1, wrong_rows: 0 }, { value: 2, wrong_rows: 0 }]);
   const shown = await lab.at('comparison-row').locator('strong').allInnerTexts();
   rows.forEach(({ result }, index) => expect(Math.abs(parseFloat(shown[index]!) - result)).toBeLessThanOrEqual(0.5));
@@ -100,7 +113,7 @@ test('Cancel ends a measurement, and the shop gets its traffic back', async ({ l
   await expect.poll(result).toMatchObject({ finished: true, error: expect.any(String) });
 });
 
-test('a shop on SQLite can compare real row locks on PostgreSQL', async ({ lab, page }) => {
+test('a shop on SQLite can compare real row locks on PostgreSQL', { tag: '@alone' }, async ({ lab, page }) => {
   await open(lab, 'orders_per_s=0&compare=locks&values=optimistic,row-lock');
   await expect(lab.at('comparison-row').last()).toContainText('Whole-database lock');
   await lab.at('comparison-store').selectOption('postgres');

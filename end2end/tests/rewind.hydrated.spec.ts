@@ -19,6 +19,7 @@ test('the bar goes back to before a double shipment while the cards stay live, a
 
   await lab.at('rewind').fill('-60');
   await expect(lab.at('stage-caption')).toContainText('The past');
+  await expect(shipments).toContainText('1 parcel');
   await expect(shipments).not.toContainText('2 parcels');
   await expect(lab.at('damage-duplicates')).toHaveAttribute('data-count', '1');
   await lab.at('rewind-live').click();

@@ -21,6 +21,17 @@ ERROR: test_refund (test_shop.Shop.test_refund)
   \033[31m✘\033[39m   2 [ssr] › tests/home.ssr.spec.ts:9:1 › has links (all of them) (120ms)
 """
 
+COUNTS = """
+test result: FAILED. 1000 passed; 1 failed; 100 ignored; 0 measured; 7 filtered out; finished in 1.00s
+Ran 215 tests in 3.0s
+FAILED (failures=2, errors=3, skipped=10)
+Ran 4 tests in 1.0s
+OK
+  4 failed
+  1 skipped
+  \033[32m30 passed\033[39m (2.0m)
+"""
+
 
 def dev(script: str, *arguments: str) -> subprocess.CompletedProcess[str]:
     """Runs a script in place of a command of ./dev."""
@@ -62,7 +73,7 @@ class Steps(unittest.TestCase):
         )
         self.assertEqual(ran.returncode, 1)
         self.assertEqual(
-            [line.removeprefix("  a step: ").strip() for line in ran.stdout.split("Failed tests:\n")[1].splitlines()],
+            [line.removeprefix("  a step: ").strip() for line in ran.stdout.split("Failed tests:\n")[1].splitlines()[:-2]],
             [
                 "engine::breaks",
                 "(in -p lab-runner --test engine)",
@@ -71,6 +82,27 @@ class Steps(unittest.TestCase):
                 "[ssr] › tests/home.ssr.spec.ts:9:1 › has links (all of them)",
             ],
         )
+
+    def test_the_last_line_has_the_totals_of_all_runners(self) -> None:
+        ran = dev('output=$1; test_all() { attempt tests recording_failures echo "$output"; }; run_tests', COUNTS)
+        self.assertEqual(ran.stdout.splitlines()[-1], "ok: 1234 passed, 10 failed, 111 skipped")
+
+    def test_the_totals_do_not_hide_a_failed_step_without_tests(self) -> None:
+        self.assertEqual(run_steps("attempt linter false").stdout.splitlines()[-1], "FAILED: 0 passed, 0 failed, 0 skipped")
+
+    def test_progress_counts_good_tests_and_shows_a_failure(self) -> None:
+        lines = "test good ... ok\n" * 250 + "test bad ... FAILED"
+        ran = dev('show_progress 251 <<<"$1"', lines)
+        self.assertEqual(ran.stdout, "test bad ... FAILED\n")
+        self.assertRegex(ran.stderr, r"\A +100 of 251 tests.*\n +200 of 251 tests.*\n\Z")
+
+    def test_a_warning_of_clippy_in_the_background_fails_the_run(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            steps = "lint_host() { echo a warning; false; }; lint_page() { true; }; start_clippy; finish_clippy"
+            ran = run_steps(f"target={folder}; {steps}")
+        self.assertEqual(ran.returncode, 1)
+        self.assertIn("a warning", ran.stderr)
+        self.assertRegex(ran.stdout, "clippy.* FAILED")
 
 
 class Isolation(unittest.TestCase):

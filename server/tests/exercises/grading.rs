@@ -272,16 +272,15 @@ async fn an_answer_gets_the_same_numbers_in_any_layout() {
     assert_ne!(first, state("update account set balance = :amount + balance;").await);
 }
 
+/// On a busy machine, one statement would reach its own limit first.
 #[tokio::test]
+#[ignore = "runs alone: ./dev test full rust"]
 async fn slow_statements_use_up_their_budget() {
     let slow = "with recursive c(n) as (select 1 union all select n + 1 from c where n < 3000000) select count(*) from c;";
     let sql =
         format!("{}update account set balance = balance + :amount where id = :account;", slow.repeat(2));
-    match grade(&Library::default(), "lost-update", &sql).await {
-        Ok(grade) => assert!(grade.report.unfinished.unwrap().reason.contains("slow statements")),
-        // A busy machine reaches the limit of one statement first.
-        Err(failure) => assert!(failure.to_string().contains("2 s"), "{failure}"),
-    }
+    let graded = grade(&Library::default(), "lost-update", &sql).await.unwrap();
+    assert!(graded.report.unfinished.unwrap().reason.contains("slow statements"));
 }
 
 #[tokio::test]

@@ -111,20 +111,33 @@ fn oracle(question: &str) -> &'static [(f64, f64)] {
     }
 }
 
+/// A pause of the machine can spoil one measurement. If it spoils them all, the shop itself has become too slow.
+const MEASUREMENTS_MAX: usize = 3;
+
+async fn compare_without_overload(shop: &TestShop, question: &str) -> Comparison {
+    for _ in 0..MEASUREMENTS_MAX {
+        let comparison = compare(shop, json!({ "question": question })).await;
+        if !comparison.overloaded {
+            return comparison;
+        }
+    }
+    panic!("all {MEASUREMENTS_MAX} measurements of {question} were overloaded");
+}
+
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "slow: ./dev test full rust"]
-async fn each_question_agrees_with_its_oracle_or_gives_no_conclusion() {
+#[ignore = "runs alone: ./dev test full rust"]
+async fn each_question_agrees_with_its_oracle() {
     let server = Server::start(Limits::default()).await;
     for store in ["sqlite", "postgres"] {
         let shop = server.shop(json!({ "engine": { "store": store } })).await;
         for question in &QUESTIONS {
-            let comparison = compare(&shop, json!({ "question": question.name })).await;
+            let comparison = compare_without_overload(&shop, question.name).await;
             if question.name == "locks" {
                 check_locks(&comparison);
             }
             for (row, (least, most)) in comparison.rows.iter().zip(oracle(question.name)) {
                 let is_right = row.result.is_some_and(|result| (*least..=*most).contains(&result));
-                assert!(is_right || comparison.overloaded, "{} on {store}: {row:?}", question.name);
+                assert!(is_right, "{} on {store}: {row:?}", question.name);
             }
         }
     }
