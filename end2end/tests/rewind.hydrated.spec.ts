@@ -11,16 +11,21 @@ test('the bar goes back to before a double shipment while the cards stay live, a
   // The past begins with the first rows that the page gets, so they must come before the fault.
   await shop.order();
   await expect(shipments).toContainText('1 parcel');
+  // The bar moves in steps, so the single parcel must stay for several of them.
+  await page.waitForTimeout(3000);
   await shop.trigger({ kind: 'duplicate' });
   await lab.at('flow-back').click();
   await expect(shipments).toContainText('2 parcels');
   const wrong = page.locator('.live-stretches [data-kind="wrong"]');
   await expect(wrong).toHaveCount(1);
 
-  await lab.at('rewind').fill('-60');
+  let seconds = 0;
+  const goBackOneSecond = async (): Promise<string | null> => {
+    await lab.at('rewind').fill(String(--seconds));
+    return shipments.textContent();
+  };
+  await expect.poll(goBackOneSecond, { intervals: [100] }).toBe('shipments#1: 1 parcel');
   await expect(lab.at('stage-caption')).toContainText('The past');
-  await expect(shipments).toContainText('1 parcel');
-  await expect(shipments).not.toContainText('2 parcels');
   await expect(lab.at('damage-duplicates')).toHaveAttribute('data-count', '1');
   await lab.at('rewind-live').click();
   await expect(shipments).toContainText('2 parcels');
