@@ -30,8 +30,9 @@ find_server() {
 }
 
 # Grant tables are off during the installation, so the administrator is created at the first real start.
+# A server that starts deletes all temporary tables in its tmpdir, so no two installations may share one.
 make_data() {
-    mariadb-install-db --no-defaults --datadir="$folder/data" --skip-test-db "${owner[@]}" "${SETTINGS[@]}" \
+    mariadb-install-db --no-defaults --datadir="$folder/data" --tmpdir="$folder" --skip-test-db "${owner[@]}" "${SETTINGS[@]}" \
         >"$folder/install.log" 2>&1 || fail "mariadb-install-db failed: $(tail -n 20 "$folder/install.log")"
     cat >"$folder/init.sql" <<SQL
 create user if not exists lab@'127.0.0.1' identified by '$password';
