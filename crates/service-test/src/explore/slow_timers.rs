@@ -14,7 +14,7 @@ impl Explorer<'_> {
     /// If an invariant is untested, makes a serial run, and then lets the processes run freely for the grace period.
     /// A change to what the invariant reads makes the verdict undecided. Otherwise the verdict names the wait.
     pub(super) async fn await_slow_timers(&mut self) -> Result<(), Halt> {
-        let untested = self.attempt.activity.changes.untested(self.evaluator.runner.world).await?;
+        let untested = self.attempt.activity.changes.untested(self.evaluator.world());
         let Some(Untested { invariant, sources }) = untested.first() else { return Ok(()) };
         let finding =
             format!("No run changed {}, which the invariant {:?} reads.", sources[0], invariant.name);

@@ -3,17 +3,14 @@
 //! Such an invariant may be right to stay true, as in "nothing is refunded". It may also be about the work of a
 //! timer that was too slow to fire during the search. `explore::slow_timers` tells the two apart.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::BTreeSet;
 use std::fmt;
 use std::rc::Rc;
 
 use fake_brokers::Act;
-use sql_check::Failure;
 
 use crate::file::Invariant;
-use crate::limits::CACHED_MAX;
 use crate::step::StepBody;
-use crate::step::ids::DatabaseId;
 use crate::step::rows::TableInfo;
 use crate::step::tokens::words;
 use crate::world::World;
@@ -37,15 +34,13 @@ impl fmt::Display for Source {
     }
 }
 
-/// What some steps have changed and read.
+/// What some steps have changed.
 #[derive(Default)]
 pub(crate) struct Changes {
     /// The oids of the tables that were written.
     tables: BTreeSet<u32>,
     has_call: bool,
     has_publish: bool,
-    /// The SQL of the statements, which shows the tables that they read.
-    statements: HashSet<(DatabaseId, Rc<str>)>,
 }
 
 /// An invariant, and those of its sources that no run has changed.
@@ -60,9 +55,6 @@ impl Changes {
         match step {
             StepBody::Statement(statement) => {
                 self.tables.extend(statement.changes.iter().map(|change| change.table.oid));
-                if self.statements.len() < CACHED_MAX {
-                    self.statements.insert((statement.database, Rc::clone(&statement.source)));
-                }
             }
             StepBody::Broker(step) => self.has_publish |= step.act == Act::Publish,
             _ => self.has_call |= step.outside_call().is_some(),
@@ -82,44 +74,19 @@ impl Changes {
         sources_of(world, invariant).into_iter().find(|source| !self.include(source))
     }
 
-    /// The invariants that read something which has not changed, other than an input beside a table that has.
-    pub(crate) async fn untested(&self, world: &mut World) -> Result<Vec<Untested>, Failure> {
+    /// The invariants that read something which has not changed.
+    ///
+    /// A table of prices counts too. From the runs alone, it looks just like a table that only a timer writes.
+    pub(crate) fn untested(&self, world: &World) -> Vec<Untested> {
         let mut untested = Vec::new();
-        for invariant in world.file.invariants.clone() {
-            let all = sources_of(world, &invariant);
-            let reads_a_change =
-                reads_list(&invariant, "responses") || all.iter().any(|source| self.include(source));
-            let mut sources = Vec::new();
-            for source in all.into_iter().filter(|source| !self.include(source)) {
-                if !reads_a_change || !self.is_input(world, &source).await? {
-                    sources.push(source);
-                }
-            }
+        for invariant in &world.file.invariants {
+            let mut sources = sources_of(world, invariant);
+            sources.retain(|source| !self.include(source));
             if !sources.is_empty() {
-                untested.push(Untested { invariant, sources });
+                untested.push(Untested { invariant: invariant.clone(), sources });
             }
         }
-        Ok(untested)
-    }
-
-    /// Whether an unchanged source is a table of prices or limits: it has rows, and a statement has read it.
-    async fn is_input(&self, world: &mut World, source: &Source) -> Result<bool, Failure> {
-        let Source::Table(parts) = source else { return Ok(false) };
-        for table in parts {
-            let reads_table = |(database, sql): &(DatabaseId, Rc<str>)| {
-                world
-                    .testbed
-                    .analysis
-                    .tables_read(*database, sql)
-                    .is_some_and(|oids| oids.contains(&table.oid))
-            };
-            if self.statements.iter().any(reads_table)
-                && !world.testbed.database.rows_of(table).await?.rows.is_empty()
-            {
-                return Ok(true);
-            }
-        }
-        Ok(false)
+        untested
     }
 }
 

@@ -69,9 +69,15 @@ fn an_invariant_that_no_timer_touches_holds_and_names_the_wait() {
 }
 
 #[test]
-fn a_table_of_prices_beside_a_table_that_changes_needs_no_wait() {
-    let outcome =
-        slow_timer("select (select count(*) from orders) = amount from price", async |_| ()).assert(Holds);
+fn a_table_that_requests_read_and_only_a_slow_timer_changes_is_undecided() {
+    let discount = async |process: Process| _ = process.sql("update price set amount = amount - 1").await;
+    let case = slow_timer("select (select count(*) from orders) = amount from price", discount);
+    assert_eq!(case.undecided(), changed_only_by_timer("price"));
+}
+
+#[test]
+fn an_invariant_on_tables_that_runs_change_needs_no_wait() {
+    let outcome = slow_timer("select count(*) = 2 from orders", async |_| ()).assert(Holds);
     assert!(outcome.caveats.is_empty() && outcome.seconds < 30, "{outcome:#?}");
 }
 
