@@ -43,7 +43,9 @@ def balance_is(amount: int) -> Table:
 
 
 def republished(file: Table) -> Table:
-    """The same test, in which the sender of a message may crash and publish it again."""
+    """The same test, in which the sender of a [[message]] may crash and publish it again."""
+    if "message" not in file:
+        return file
     messages = [{key: value for key, value in message.items() if key != "deliveries"} for message in file["message"]]
     return file | {"message": messages}
 
