@@ -4,6 +4,7 @@ mod actors;
 pub(crate) mod commands;
 pub(crate) mod edits;
 pub(crate) mod ids;
+mod methods;
 pub(crate) mod queues;
 pub(crate) mod rows;
 pub(crate) mod times;
@@ -25,6 +26,7 @@ use crate::step::commands::Command;
 use crate::step::ids::{
     ActorId, ChannelId, ColumnId, DatabaseId, LineNumber, ProcessId, StepId, TransactionId,
 };
+pub(crate) use crate::step::methods::only_reads;
 use crate::step::rows::{Row, RowChange};
 
 const TITLE_CHARACTERS_MAX: usize = 120;
@@ -305,11 +307,6 @@ impl Step {
             _ => None,
         }
     }
-}
-
-/// Whether a request with this HTTP method changes nothing on the server that gets it.
-pub(crate) fn only_reads(method: &str) -> bool {
-    matches!(method, "GET" | "HEAD")
 }
 
 /// Shortens SQL to one line, and replaces its string literals with an ellipsis.

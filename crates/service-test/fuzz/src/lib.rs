@@ -23,10 +23,12 @@ mod service {
 mod step {
     mod actors;
     pub mod ids;
+    mod methods;
     pub mod rows;
     pub mod times;
 
     pub(crate) use actors::{AFTER, Actor, ActorKind, BACKGROUND};
+    pub(crate) use methods::only_reads;
 }
 
 #[path = "../../src/transport/postgres"]
