@@ -1,6 +1,6 @@
 //! Lets a page offer its steps to a talk's clicker, and its sentence and controls to the teacher's desk.
 //!
-//! A hydrated page calls [`offer`], and a page without wasm renders [`Offer::embed`]. The server's `steps.js` reads
+//! A hydrated page calls `offer`, and a page without wasm renders [`Offer::embed`]. The server's `steps.js` reads
 //! both. A page that offers nothing is a single step, and its heading is its sentence.
 
 use std::rc::Rc;
