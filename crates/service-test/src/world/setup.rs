@@ -51,6 +51,9 @@ impl World {
             result = self.set_up_again().await;
         }
         self.testbed.brokers.change(Broker::assume_everything);
+        if result.is_err() {
+            self.guard.withdraw_refusals_of_own_ports();
+        }
         match result {
             Err(failure) if self.is_start_after_refusal(&failure) => Err(self.give_up_start(failure)),
             Err(failure) => self.set_up_after_race(failure).await,

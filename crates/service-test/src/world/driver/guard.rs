@@ -12,7 +12,7 @@ mod sockets;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::rc::Rc;
 
 use dropped::DroppedDatagrams;
@@ -263,6 +263,14 @@ impl Guard {
 
     fn withdraw_silent_refusals(&self, address: SocketAddr) {
         self.seen.borrow_mut().refusals.withdraw_silent(address);
+    }
+
+    /// Forgets the silent connections to ports on which a process under test listens now. If the test restarts a process
+    /// while it connects to its own port, that connection finds no listener, and looks like one to another server.
+    pub(crate) fn withdraw_refusals_of_own_ports(&self) {
+        for port in self.cast.processes().flat_map(|process| self.unknown_ports(process)) {
+            self.withdraw_silent_refusals(SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
+        }
     }
 
     fn note_redirect(&self, kind: ServerKind, address: SocketAddr) {
