@@ -6,7 +6,7 @@ a message: `last`, `first`, or `auto` for the library's own way.
 
 import shlex
 
-from harness import BAD_FILE, FAULT_BOUND, TESTS, UNDECIDED, Table
+from harness import FAULT_BOUND, TESTS, UNDECIDED, Table
 from scripted import ScriptedCase, cause_of
 
 WALLET = """
@@ -107,9 +107,8 @@ class ConsumerCase(ScriptedCase):
         self.assertEqual(cause_of(self.assert_broken(file, "--max-runs", "50")), "lost-update")
 
     def assert_named(self, file: Table, pattern: str) -> None:
-        """What a stand-in lacks gives no verdict. If it keeps a worker from starting, the file cannot be tested."""
-        ended = self.finish(self.start(file))
-        self.assertIn(ended.code, [BAD_FILE, UNDECIDED], ended.stdout + ended.stderr)
+        """What a stand-in lacks gives no verdict."""
+        ended = self.expect(UNDECIDED, file)
         # The rest may be the worker's own output.
         self.assertRegex((ended.stdout + ended.stderr).partition("last output")[0], pattern)
 

@@ -8,7 +8,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 import psycopg
-from harness import BROKEN, TESTS, UNDECIDED, Case, Table, python, session
+from harness import TESTS, Case, Table, python, session
 
 Step = str | Table
 Steps = Sequence[Step]
@@ -260,10 +260,6 @@ class ScriptedCase(Case):
         super().setUp()
         self.caches = self.folder.parent / "caches"
         self.env["XDG_CACHE_HOME"] = str(self.caches)
-
-    def assert_does_not_hold(self, file: Table) -> None:
-        ended = self.finish(self.start(file))
-        self.assertIn(ended.code, [BROKEN, UNDECIDED], ended.stdout + ended.stderr)
 
     def assert_cause(self, kind: str, file: Table) -> Table:
         report = self.assert_broken(file)

@@ -6,7 +6,6 @@ import sys
 
 import tomli_w
 from harness import (
-    BAD_FILE,
     BROKEN,
     NO_DATABASE,
     OVERSELL,
@@ -166,7 +165,7 @@ class NothingTested(Case):
 
     @full_tier
     def test_401_is_not_blamed_on_a_race(self) -> None:
-        self.assertRegex(self.expect_not_broken(file_of(session(post(path="/private")))), "401")
+        self.assertIn("401", self.expect(UNDECIDED, file_of(session(post(path="/private")))).stdout)
 
     @full_tier
     def test_reads_alone_do_not_pass(self) -> None:
@@ -175,11 +174,6 @@ class NothingTested(Case):
     @full_tier
     def test_one_session_without_faults_does_not_pass(self) -> None:
         self.assert_undecided(file_of(session(post(*OVERSELL), copies=1)), "single session")
-
-    def expect_not_broken(self, file: Table) -> str:
-        ended = self.finish(self.start(file))
-        self.assertIn(ended.code, [BAD_FILE, UNDECIDED], ended)
-        return ended.stdout + ended.stderr
 
 
 class Secrets(Case):

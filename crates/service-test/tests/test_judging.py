@@ -1,6 +1,6 @@
 """Bugs that a status, a generated value or a fault could hide. full/test_disguises.py has more."""
 
-from harness import full_tier, steps
+from harness import BROKEN, full_tier, steps
 from scripted import (
     ADD,
     COUNTER,
@@ -37,11 +37,11 @@ class Statuses(ScriptedCase):
 
 @full_tier
 class GeneratedValues(ScriptedCase):
-    def test_lost_item_beside_a_time_does_not_hold(self) -> None:
+    def test_lost_item_beside_a_time_is_broken(self) -> None:
         item = "jsonb_build_object('sku', 'sku-{{client_id}}', 'at', %(now_ms)s::bigint)"
         add_item = transaction("select items::text from cart", f"update cart set items = %(items)s::jsonb || {item}")
         sql = "create table cart (id int primary key, items jsonb); insert into cart values (1, '[]')"
-        self.assert_does_not_hold(scripted(two(*add_item), sql=sql, invariant=None))
+        self.expect(BROKEN, scripted(two(*add_item), sql=sql, invariant=None))
 
 
 class LostCalls(ScriptedCase):

@@ -26,4 +26,4 @@ class Systems(ScriptedCase):
     def test_example_releases_its_goods_twice(self) -> None:
         report = self.assert_broken({"extends": str(EXAMPLES / "saga/declined.toml")}, invariant=None)
         self.assertEqual(rows(report, "stock.item"), [["7"]])
-        self.assertIn(cause_of(report), ["handled-twice", "repeated-work"])
+        self.assertEqual(cause_of(report), "handled-twice")

@@ -162,7 +162,7 @@ class OutboxRelay(ConsumerCase):
         } | rule("select count(*) >= 1 from interleave.published where destination = 'credits' and body->>'id' = '1'")
 
     def test_relay_without_confirms_loses_an_event(self) -> None:
-        self.assertIn(cause_of(self.assert_broken(self.outbox())), ["event-lost", "acknowledged-before-work"])
+        self.assertEqual(cause_of(self.assert_broken(self.outbox())), "acknowledged-before-work")
 
     def test_relay_with_confirms_holds(self) -> None:
         self.assert_holds(self.outbox(CONFIRMS="yes"))

@@ -2,7 +2,7 @@
 
 import json
 
-from harness import Table
+from harness import BROKEN, UNDECIDED, Table
 from queues import ADD_EVENT, OUTBOX, TAKES_NO_LOCK
 from scripted import (
     ADD,
@@ -25,7 +25,9 @@ class Chance(ScriptedCase):
 
     def test_random_seat_does_not_hold(self) -> None:
         for invariant in [None, "select count(distinct seat) = count(*) from booking"]:
-            self.assert_does_not_hold(scripted(two(self.BOOK), sql=self.SEATS, invariant=invariant))
+            ended = self.finish(self.start(scripted(two(self.BOOK), sql=self.SEATS, invariant=invariant)))
+            # Both results are true: a run is broken only if the two clients happen to draw the same seat.
+            self.assertIn(ended.code, [BROKEN, UNDECIDED], ended.stdout + ended.stderr)
 
     def test_random_value_that_is_not_judged_holds(self) -> None:
         file = scripted(two(ADD, self.BOOK), sql=COUNTER + self.SEATS)
@@ -55,7 +57,7 @@ class SlowTimers(ScriptedCase):
 
     def test_relay_of_five_seconds_is_noticed(self) -> None:
         rule = "select count(*) = 2 and not bool_or(is_sent) from outbox"
-        self.assert_does_not_hold(self.relayed(5, rule))
+        self.expect(BROKEN, self.relayed(5, rule))
 
     def test_relay_of_a_minute_is_undecided(self) -> None:
         rule = "select count(*) = count(distinct body) from interleave.calls"

@@ -1,5 +1,6 @@
 """Bugs that look like correct code to a search, and correct code that looks like a bug."""
 
+from harness import BROKEN
 from scripted import (
     ADD,
     COUNTER,
@@ -31,14 +32,14 @@ class Statuses(ScriptedCase):
 
 
 class GeneratedValues(ScriptedCase):
-    def test_two_invoices_with_one_number_do_not_hold(self) -> None:
+    def test_two_invoices_with_one_number_are_broken(self) -> None:
         clients = two(
             "select max(id) + 1 as next from invoice", "insert into invoice (number) values ('INV-' || %(next)s)"
         )
         sql = "create table invoice (id serial primary key, number text); insert into invoice (number) values ('INV-1')"
-        self.assert_does_not_hold(scripted(clients, sql=sql, invariant=None))
+        self.expect(BROKEN, scripted(clients, sql=sql, invariant=None))
 
-    def test_lost_renewal_does_not_hold(self) -> None:
+    def test_lost_renewal_is_broken(self) -> None:
         renew = transaction(
             "select paid_until from plan",
             "update plan set paid_until = greatest(%(paid_until)s, now()) + interval '30 days'",
@@ -48,18 +49,18 @@ class GeneratedValues(ScriptedCase):
             create table payment (id serial primary key);
             create table plan (id int primary key, paid_until timestamptz);
             insert into plan values (1, '2020-01-01')"""
-        self.assert_does_not_hold(scripted(two(*renew), sql=sql, invariant=None))
+        self.expect(BROKEN, scripted(two(*renew), sql=sql, invariant=None))
 
 
 class Statements(ScriptedCase):
-    def test_procedure_that_commits_a_lost_update_does_not_hold(self) -> None:
+    def test_procedure_that_commits_a_lost_update_is_broken(self) -> None:
         sql = f"""{COUNTER}
             create procedure add_one(key int) language plpgsql as $$ declare seen int; begin
               select n into seen from counter where id = key;
               update counter set n = seen + 1 where id = key; commit; end $$"""
-        self.assert_does_not_hold(scripted(two("call add_one(%(key)s)", values={"key": 1}), sql=sql))
+        self.expect(BROKEN, scripted(two("call add_one(%(key)s)", values={"key": 1}), sql=sql))
 
-    def test_deferred_trigger_that_reads_does_not_hold(self) -> None:
+    def test_deferred_trigger_that_reads_is_broken(self) -> None:
         sql = """
             create table seat (id serial primary key);
             create function check_seats() returns trigger language plpgsql as $$ begin
@@ -67,14 +68,14 @@ class Statements(ScriptedCase):
             create constraint trigger check_seats after insert on seat deferrable initially deferred
               for each row execute function check_seats()"""
         buyers = two(*transaction("insert into seat default values"), on_error=409)
-        self.assert_does_not_hold(scripted(buyers, sql=sql, invariant="select count(*) = 1 from seat"))
+        self.expect(BROKEN, scripted(buyers, sql=sql, invariant="select count(*) = 1 from seat"))
 
-    def test_lost_update_of_a_large_object_does_not_hold(self) -> None:
+    def test_lost_update_of_a_large_object_is_broken(self) -> None:
         clients = two(
             "select get_byte(lo_get(4711), 0) as n", "select lo_put(4711, 0, set_byte('x', 0, %(n)s + 1))", ADD
         )
         sql = rf"{COUNTER} select lo_from_bytea(4711, '\x00')"
-        self.assert_does_not_hold(scripted(clients, sql=sql, invariant="select get_byte(lo_get(4711), 0) = 2"))
+        self.expect(BROKEN, scripted(clients, sql=sql, invariant="select get_byte(lo_get(4711), 0) = 2"))
 
     def test_table_whose_name_starts_with_pg_races(self) -> None:
         auditor = one("select n from bank", "select n + %(n)s as n from pg_wallet", "insert into seen values (%(n)s)")
@@ -106,19 +107,19 @@ class Habits(ScriptedCase):
         sql = "create table account (id int primary key, n int); insert into account values (0, 10), (1, 10)"
         self.assert_holds(scripted(two(transfer), sql=sql, invariant="select bool_and(n = 10) from account"))
 
-    def test_lock_that_fails_open_after_ten_tries_does_not_hold(self) -> None:
+    def test_lock_that_fails_open_after_ten_tries_is_broken(self) -> None:
         lock = spin("select 1 where pg_try_advisory_lock(1)", tries=10)
-        self.assert_does_not_hold(scripted(two(lock, READ, WRITE, "select pg_advisory_unlock_all()")))
+        self.expect(BROKEN, scripted(two(lock, READ, WRITE, "select pg_advisory_unlock_all()")))
 
-    def test_row_lock_on_a_shared_connection_does_not_hold(self) -> None:
+    def test_row_lock_on_a_shared_connection_is_broken(self) -> None:
         sharing = service(SHARES_CONNECTION="yes") | {"processes": 1}
-        self.assert_does_not_hold(scripted(two(*transaction(f"{READ} for update", WRITE)), service=sharing))
+        self.expect(BROKEN, scripted(two(*transaction(f"{READ} for update", WRITE)), service=sharing))
 
     def test_heartbeat_does_not_hide_a_race(self) -> None:
         beat = "insert into heartbeat values (%(process)s, now()) on conflict (id) do update set at = now()"
         sql = f"{COUNTER} create table heartbeat (id text primary key, at timestamptz)"
         self.assert_broken(scripted(two(READ, WRITE), sql=sql, service=service(JOB=[beat], INTERVAL_SECONDS=0.1)))
 
-    def test_three_slow_requests_do_not_end_in_holds(self) -> None:
+    def test_three_slow_requests_are_broken(self) -> None:
         buyers = two(pause_at([7, 11, 15], seconds=4), READ, WRITE) | {"copies": 3}
-        self.assert_does_not_hold(scripted(buyers, invariant="select n = 3 from counter"))
+        self.expect(BROKEN, scripted(buyers, invariant="select n = 3 from counter"))

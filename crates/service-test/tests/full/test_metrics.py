@@ -1,6 +1,6 @@
 """A slow timer that only counts rows changes no verdict, and a job that begins with a count is not taken for one."""
 
-from harness import BROKEN, Table
+from harness import UNDECIDED, Table
 from queues import ADD_EVENT, MARK_SENT, NEXT_EVENT, OUTBOX, PUBLISHED_ONCE
 from scripted import (
     ADD,
@@ -38,5 +38,4 @@ class Metrics(ScriptedCase):
         is_behind = "select where (select count(*) from counter where n = 1) > 0"
         repairs = service(START=[every(7, branch(is_behind, [ADD]))])
         file = scripted(one(sleep(4), ADD), service=repairs)
-        ended = self.finish(self.start(file, "--max-time", "60"))
-        self.assertNotEqual(ended.code, BROKEN, ended.stdout)
+        self.expect(UNDECIDED, file, "--max-time", "60")

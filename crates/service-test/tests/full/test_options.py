@@ -212,7 +212,7 @@ class Size(ScriptedCase):
 
     def test_unfinished_search_says_which_bound_it_completed(self) -> None:
         file = scripted(two(repeat(6, ADD)), invariant="select n = 12 from counter")
-        self.assertRegex(self.expect(UNDECIDED, file, "--max-runs", "8").stdout, r"preemptions( =)? \d")
+        self.assertRegex(self.expect(UNDECIDED, file, "--max-runs", "8").stdout, "Covered: .* without preemptions")
 
 
 class Shrinking(ScriptedCase):

@@ -2,7 +2,7 @@
 
 import json
 
-from harness import BAD_FILE, HOLDS, LONG_SEARCH, UNDECIDED, Table, steps
+from harness import BAD_FILE, BROKEN, LONG_SEARCH, UNDECIDED, Table, steps
 from queues import (
     ADD_EVENT,
     ADD_JOB,
@@ -170,8 +170,8 @@ class Listeners(ScriptedCase):
     def test_two_listeners_with_a_lock_publish_once(self) -> None:
         self.assert_holds(self.file(PUBLISHES_FIRST, PUBLISHED_ONCE, copies=2, faults=[]))
 
-    def test_listener_that_does_not_catch_up_after_a_crash_does_not_hold(self) -> None:
-        self.assert_does_not_hold(self.file(PUBLISHES_FIRST, ALL_PUBLISHED, copies=1, faults=["crash"]))
+    def test_listener_that_does_not_catch_up_after_a_crash_is_broken(self) -> None:
+        self.expect(BROKEN, self.file(PUBLISHES_FIRST, ALL_PUBLISHED, copies=1, faults=["crash"]))
 
     def test_listener_that_catches_up_survives_every_crash(self) -> None:
         self.assert_holds(self.file(PUBLISHES_FIRST, ALL_PUBLISHED, copies=1, faults=["crash"], catches_up=True))
@@ -217,10 +217,7 @@ class InsideTheService(ScriptedCase):
             create table deposit (id int primary key);
             create table job (id int primary key, at timestamptz default now())"""
         client = one(deposit, later(0, apply))
-        ended = self.finish(
-            self.start(scripted(client, sql=sql, invariant=COUNTED_ONCE, service=sweeper, faults=["crash"]))
-        )
-        self.assertIn(ended.code, [HOLDS, UNDECIDED], ended.stdout + ended.stderr)
+        self.expect(UNDECIDED, scripted(client, sql=sql, invariant=COUNTED_ONCE, service=sweeper, faults=["crash"]))
 
 
 class AdvisoryLocks(ScriptedCase):
@@ -257,56 +254,57 @@ class AdvisoryLocks(ScriptedCase):
 class BadWorkers(ScriptedCase):
     OUTPUT_CHARACTERS_MAX = 20_000
 
-    def assert_named(self, bad: Table, *patterns: str) -> None:
+    def assert_named(self, code: int, bad: Table, *patterns: str) -> None:
         """The test ends without a verdict, and with a short message that has the worker's name."""
-        ended = self.finish(self.start(queued(bad, invariant=EACH_JOB_COUNTED, faults=["crash"], timeout_ms=1000)))
+        ended = self.expect(code, queued(bad, invariant=EACH_JOB_COUNTED, faults=["crash"], timeout_ms=1000))
         message = ended.stdout + ended.stderr
         self.assertLess(len(message), self.OUTPUT_CHARACTERS_MAX)
-        self.assertIn(ended.code, [BAD_FILE, UNDECIDED], message)
         for pattern in ["relay", *patterns]:
             self.assertRegex(message, pattern)
 
     def test_worker_that_ends_with_success_must_keep_running(self) -> None:
-        self.assert_named({"name": "relay", "command": "echo all done"}, "keep running", "all done")
+        self.assert_named(BAD_FILE, {"name": "relay", "command": "echo all done"}, "keep running", "all done")
 
     def test_worker_that_exits_in_a_job(self) -> None:
         dies = worker([LOCK_JOB, say("out of memory"), die(9)])
-        ended = self.finish(self.start(queued(dies, faults=["crash"])))
-        self.assertNotEqual(ended.code, HOLDS)
+        ended = self.expect(BAD_FILE, queued(dies, faults=["crash"]))
         for pattern in ["relay", "exit status: 9", "out of memory"]:
             self.assertRegex(ended.stdout + ended.stderr, pattern)
 
     def test_worker_that_never_connects(self) -> None:
         silent = {"name": "relay", "command": "echo waiting for a broker; sleep 600", "start_seconds": 1}
-        self.assert_named(silent, "did not connect", "waiting for a broker")
+        self.assert_named(BAD_FILE, silent, "did not connect", "waiting for a broker")
 
     def test_worker_that_never_asks_for_work(self) -> None:
         asleep = worker([], START=[READ, say("paused by an operator"), sleep(600)]) | {"start_seconds": 4}
-        self.assert_named(asleep, "ask.* for work", "paused by an operator")
+        self.assert_named(BAD_FILE, asleep, "ask.* for work", "paused by an operator")
 
     def test_worker_that_floods_its_output_at_its_start(self) -> None:
-        self.assert_named({"name": "relay", "command": "yes still starting", "start_seconds": 1}, "still starting")
+        flooding = {"name": "relay", "command": "yes still starting", "start_seconds": 1}
+        self.assert_named(BAD_FILE, flooding, "still starting")
 
     def test_worker_that_floods_its_output_in_a_job(self) -> None:
-        self.assert_named(worker([LEASE, repeat(FOR_EVER, say("still trying"))]), "still trying")
+        self.assert_named(BAD_FILE, worker([LEASE, repeat(FOR_EVER, say("still trying"))]), "still trying")
 
     def test_worker_that_hangs_in_a_job(self) -> None:
-        self.assert_named(worker([LEASE, say("waiting for the printer"), sleep(600)]), "waiting for the printer")
+        hanging = worker([LEASE, say("waiting for the printer"), sleep(600)])
+        self.assert_named(BAD_FILE, hanging, "waiting for the printer")
 
     def test_worker_whose_job_never_ends(self) -> None:
-        self.assert_named(worker([LEASE, say("counting up"), repeat(FOR_EVER, ADD)]), "counting up")
+        self.assert_named(UNDECIDED, worker([LEASE, say("counting up"), repeat(FOR_EVER, ADD)]), "counting up")
 
     def test_worker_whose_jobs_queue_jobs_for_ever(self) -> None:
         breeds = worker(transaction(LOCK_JOB, say("one more"), ADD_JOB, MARK_DONE))
-        self.assert_named(breeds, "for ever", "one more")
+        self.assert_named(UNDECIDED, breeds, "never came to rest", "one more")
 
     def test_job_that_fails_for_ever_gives_its_error(self) -> None:
-        self.assert_named(worker(transaction(LOCK_JOB, "select 1 / (%(id)s - 1)", MARK_DONE)), "division by zero")
+        failing = worker(transaction(LOCK_JOB, "select 1 / (%(id)s - 1)", MARK_DONE))
+        self.assert_named(UNDECIDED, failing, "division by zero")
 
     def test_job_of_a_request_that_fails_for_ever_gives_its_error(self) -> None:
         failing = [worker(transaction(LOCK_JOB, "update job set id = 1 / 0", MARK_DONE))]
         ended = self.finish(
             self.start(scripted(two(ADD_JOB), sql=JOBS, invariant="select true", worker=failing), "--json")
         )
-        self.assertNotEqual(json.loads(ended.stdout)["verdict"], "holds")
+        self.assertEqual(json.loads(ended.stdout)["verdict"], "undecided")
         self.assertRegex(ended.stdout, "job of .*relay.* fails each time.*division by zero")

@@ -10,6 +10,7 @@ deposits, and `work` handles jobs. BUG plants one of these:
 import json
 import os
 import shlex
+from typing import ClassVar
 
 from harness import TESTS, Case, Table, rows
 
@@ -48,7 +49,7 @@ class Library:
 
     class Tests(Case):
         command: str
-        env: Table | None = None
+        worker_env: ClassVar[Table] = {}
 
         def setup(self, jobs: int) -> Table:
             deposits = f"insert into deposit select from generate_series(1, {jobs});"
@@ -58,7 +59,7 @@ class Library:
             }
 
         def workers(self, jobs: int, bug: str = "", **keys: object) -> Table:
-            env = {"BUG": bug, **(self.env or {})}
+            env = {"BUG": bug, **self.worker_env}
             worker = {
                 "name": "billing",
                 "command": f"{self.command} work",
@@ -107,10 +108,7 @@ class River(Library.Tests):
 
 class Asynq(Library.Tests):
     command = go("asynq")
-
-    def setUp(self) -> None:
-        super().setUp()
-        self.env = {"REDIS_URL": "{{redis_url}}"}
+    worker_env: ClassVar[Table] = {"REDIS_URL": "{{redis_url}}"}
 
 
 class PgBoss12(Library.Tests):

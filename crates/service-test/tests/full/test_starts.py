@@ -115,7 +115,7 @@ class Copies(ScriptedCase):
         file = relays(program) | {"service": service(), "session": [one("select from outbox")]}
         text = self.expect(UNDECIDED, file).stdout
         self.assertIn("duplicate key", text)
-        self.assert_holds(file | {"worker": [program | printed_key(text, "copies")]}, *LONG_SEARCH)
+        self.assert_holds(file | {"worker": [program | {"copies": 1}]}, *LONG_SEARCH)
 
 
 def with_ports(command: str, *ports: int) -> str:
