@@ -2,7 +2,7 @@
 
 import signal
 
-from harness import BROKEN, HOLDS, UNDECIDED, Table, full_tier, python
+from harness import BROKEN, UNDECIDED, Table, full_tier, python
 from queues import ADD_JOB, EACH_JOB_COUNTED, FINISH, JOBS, MARKS_FIRST, queued, relayed
 from scripted import (
     ADD,
@@ -38,7 +38,7 @@ class Grace(ScriptedCase):
         sweeps = service(START=[later(15, every(15, "delete from job where state = 'new'"))])
         invariant = "select count(*) = 0 from job where state = 'new'"
         file = scripted(client, sql=JOBS, invariant=invariant, service=sweeps, faults=["crash"])
-        self.expect(HOLDS, file)
+        self.assertIn("the work was only late", self.expect(UNDECIDED, file).stdout)
 
     def test_breaker_gets_its_pause_before_the_only_retry(self) -> None:
         sql = f"{JOBS} {ADD_JOB} create table breaker (open_until numeric)"
