@@ -5,6 +5,8 @@
 readonly WITH_KAFKA=(--features server/kafka)
 # Each test waits for its broker most of the time, and several start a JVM.
 readonly BROKER_TESTS_AT_ONCE=3
+# Debian 12 has RabbitMQ 3.10, and version 4 redelivers in other orders. So the tests run on both.
+readonly RABBITMQ_4=$TOOLS/rabbitmq-4
 
 need_rabbitmq() {
     crates/test-support/throwaway-rabbitmq.sh --find && return
@@ -12,6 +14,22 @@ need_rabbitmq() {
     say "unpacking Erlang and RabbitMQ into the cache"
     update_package_lists
     crates/test-support/throwaway-rabbitmq.sh --fetch
+}
+
+# with_rabbitmq_4 COMMAND...: in this command, `throwaway-rabbitmq.sh` starts conda-forge's RabbitMQ.
+with_rabbitmq_4() {
+    [ -x "$RABBITMQ_4/bin/rabbitmq-server" ] || install_from_conda_forge "$RABBITMQ_4" 'rabbitmq-server>=4'
+    # The folder has Erlang too. It comes last, because it also has a Perl and an OpenSSL of its own.
+    RABBITMQ_BIN=$RABBITMQ_4/bin PATH=$PATH:$RABBITMQ_4/bin "$@"
+}
+
+# attempt_on_rabbitmq_4 NAME COMMAND...
+attempt_on_rabbitmq_4() {
+    if have micromamba; then
+        attempt "$1" with_rabbitmq_4 "${@:2}"
+    else
+        leave_out "$1" "left out: needs micromamba"
+    fi
 }
 
 need_kafka() {
@@ -38,9 +56,10 @@ lint_with_kafka() {
 
 compile_broker_tests() { cargo test "${WITH_KAFKA[@]}" --test shop --no-run; }
 
-run_broker_tests() {
-    RUST_BACKTRACE=0 recording_failures crates/test-support/throwaway-kafka.sh crates/test-support/throwaway-rabbitmq.sh \
-        cargo test "${WITH_KAFKA[@]}" --test shop -- --include-ignored --test-threads "$BROKER_TESTS_AT_ONCE" ::kafka:: ::rabbitmq::
+# run_tests_on kafka|rabbitmq
+run_tests_on() {
+    RUST_BACKTRACE=0 recording_failures "crates/test-support/throwaway-$1.sh" \
+        cargo test "${WITH_KAFKA[@]}" --test shop -- --include-ignored --test-threads "$BROKER_TESTS_AT_ONCE" "::$1::"
 }
 
 test_brokers() {
@@ -50,5 +69,7 @@ test_brokers() {
     prefer_system_openssl
     attempt "clippy with Kafka" lint_with_kafka
     attempt "compile broker tests" compile_broker_tests
-    after "compile broker tests" attempt "broker tests" run_broker_tests
+    after "compile broker tests" attempt "shop on Kafka" run_tests_on kafka
+    after "compile broker tests" attempt "shop on RabbitMQ" run_tests_on rabbitmq
+    after "compile broker tests" attempt_on_rabbitmq_4 "shop on RabbitMQ 4" run_tests_on rabbitmq
 }

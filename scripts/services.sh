@@ -99,14 +99,14 @@ check_service_types() {
     "$SERVICES_PYTHON/bin/mypy" --strict --no-error-summary --cache-dir "$SERVICES_PYTHON/mypy-cache" examples/saga/*.py
 }
 
-# run_service_tests_in FOLDER
+# run_service_tests_in FOLDER [ARGS..]: ARGS select some of its tests.
 run_service_tests_in() (
     keep_in_memory
     # shellcheck disable=SC2154 # ./dev sets `program`.
     export INTERLEAVE_BIN=$program INTERLEAVE_TEST_TOOLKITS=$TOOLKITS_PYTHON INTERLEAVE_TEST_LIBRARIES=$LIBRARIES_PYTHON
     export PYTHONPATH=$PWD/$SERVICES PYTHONDONTWRITEBYTECODE=1
     recording_failures crates/test-support/throwaway-postgres.sh "$SERVICES_PYTHON/bin/unittest-parallel" \
-        --start-directory "$1" --level test --jobs $(($(count_cores) * SERVICE_TESTS_PER_CORE))
+        --start-directory "$1" --level test --jobs $(($(count_cores) * SERVICE_TESTS_PER_CORE)) "${@:2}"
 )
 
 run_service_tests() {
@@ -124,6 +124,9 @@ run_framework_tests() {
     run_service_tests_in "$SERVICES/full"
 }
 
+# The stand-in must have the traces of each version, and the manual lists the orders in which each one redelivers.
+run_tests_of_real_rabbitmq() { run_service_tests_in "$SERVICES/full" --pattern test_real_brokers.py -k '*[rR]abbit[mM]q*'; }
+
 check_services() {
     attempt "service packages" need_for_services
     after "service packages" attempt "service types" check_service_types
@@ -132,7 +135,9 @@ check_services() {
 # `check_services` and the step "program" must have run.
 attempt_service_tests() {
     after "service packages" after "program" attempt "service tests" run_service_tests
-    if is_full_tier; then after "service packages" after "program" attempt "frameworks and brokers" run_framework_tests; fi
+    is_full_tier || return 0
+    after "service packages" after "program" attempt "frameworks and brokers" run_framework_tests
+    after "service packages" after "program" attempt_on_rabbitmq_4 "stand-in and RabbitMQ 4" run_tests_of_real_rabbitmq
 }
 
 test_services() {

@@ -26,6 +26,9 @@ WALKS_MIN = 200
 WALKS_PER_SCENARIO_MAX = 40
 # Long enough for the broker to react to the last ack.
 HANDLER_SECONDS = 0.5
+# The orders that differ between RabbitMQ's major versions.
+QUORUM_REQUEUE = {3: "1 2 3 4 5 1r", 4: "1 1r 2 3 4 5"}
+CLASSIC_TAKEOVER = {3: "1r 2r 3 4 5", 4: "3 4 1r 2r 5"}
 
 
 class StandIns(WalkCase):
@@ -57,9 +60,14 @@ class RabbitMq(unittest.TestCase):
         self.assertEqual(self.order_after_requeue(prefetch=1), "1 1r 2 3 4 5")
         self.assertEqual(self.order_after_requeue(prefetch=3), "1 2 3 1r 4 5")
         self.assertEqual(self.order_after_requeue(prefetch=5), "1 2 3 4 5 1r")
-        self.assertEqual(self.order_after_requeue(prefetch=1, kind="quorum"), "1 2 3 4 5 1r")
-        self.assertEqual(self.order_after_takeover("classic"), "1r 2r 3 4 5")
         self.assertEqual(self.order_after_takeover("quorum"), "3 4 1r 2r 5")
+        version = self.major_version()
+        self.assertEqual(self.order_after_requeue(prefetch=1, kind="quorum"), QUORUM_REQUEUE[version])
+        self.assertEqual(self.order_after_takeover("classic"), CLASSIC_TAKEOVER[version])
+
+    def major_version(self) -> int:
+        with open_channel(self.address).connection as connection:
+            return int(connection._impl.server_properties["version"].split(".")[0])
 
     def five_messages(self, arguments: dict[str, object]) -> str:
         queue = uuid.uuid4().hex
