@@ -73,7 +73,7 @@ fn a_slow_poller_that_gives_up_does_not_hold() {
         for settle in ["", "settle_ms = 100"] {
             let system = with_task(requesting(&[OPEN, PAY]), milliseconds, limit, DROP_OPEN);
             let outcome = case(system).key(settle).run();
-            assert_ne!(outcome.verdict, Holds, "{milliseconds} ms, {limit} polls: {outcome:#?}");
+            assert_eq!(outcome.verdict, Undecided, "{milliseconds} ms, {limit} polls: {outcome:#?}");
         }
     }
     case(with_task(requesting(&[OPEN, PAY]), 1_000, 10, DROP_OPEN)).key("settle_ms = 11000").assert(Broken);
@@ -90,7 +90,7 @@ fn a_slow_poller_that_reads_before_it_gives_up_does_not_hold() {
                     }
                 });
             let outcome = case(system).key(settle).run();
-            assert_ne!(outcome.verdict, Holds, "{read}: {outcome:#?}");
+            assert_eq!(outcome.verdict, Undecided, "{read}: {outcome:#?}");
         }
     }
 }
@@ -139,7 +139,7 @@ fn a_poller_that_gives_up_only_once_does_not_hold() {
             }
         });
         let outcome = case(system).run();
-        assert_ne!(outcome.verdict, Holds, "{outcome:#?}");
+        assert_eq!(outcome.verdict, Undecided, "{outcome:#?}");
     }
 }
 
@@ -219,7 +219,7 @@ fn a_poller_that_backs_off_holds_unless_it_gives_up() {
         }))
     };
     backing_off(u32::MAX).assert(Holds);
-    assert_ne!(backing_off(30).run().verdict, Holds);
+    backing_off(30).assert(Undecided);
 }
 
 #[test]
