@@ -34,7 +34,7 @@ impl fmt::Display for Source {
     }
 }
 
-/// What some steps have changed.
+/// The tables that a set of steps has written, and whether one of those steps made a call or published a message.
 #[derive(Default)]
 pub(crate) struct Changes {
     /// The oids of the tables that were written.
