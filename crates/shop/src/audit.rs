@@ -40,6 +40,8 @@ pub(crate) struct Findings {
     pub orders_per_s: u64,
     /// The shop is idle for as long as its progress stays at this revision.
     pub idle_at: Option<u64>,
+    /// The number of audits that have ended.
+    pub rounds: u64,
 }
 
 impl Findings {

@@ -88,6 +88,7 @@ impl Rounds<'_> {
         let is_stock_pending = audit.stock.lock().await.is_pending();
         let is_idle = is_drained && !is_stock_pending && audit.progress.is_quiet_since(revision);
         self.findings.idle_at = is_idle.then_some(revision);
+        self.findings.rounds += 1;
         self.measure_rate();
         *audit.findings.lock() = self.findings.clone();
     }

@@ -18,8 +18,9 @@ use crate::{Feed, Registry, ShopError, Switches, Tempo};
 
 /// The time between two samples.
 const TICK: Duration = Duration::from_millis(50);
-/// The ticks after a load, in which the audit catches up.
-const LAST_TICKS: u32 = 4;
+/// The audits that must end after a load. The first may have begun before the last order. The second finds the damage,
+/// and the third confirms that it is final.
+const LAST_AUDITS: u64 = 3;
 /// A machine or a database is overloaded if one tick, with a query in it, is this late.
 const LATE_MAX: Duration = Duration::from_millis(400);
 /// It is also overloaded if the ticks are this late on average. On a quiet machine they are 1 or 2 ms late.
@@ -74,8 +75,9 @@ impl ScratchShop {
         let (window, mut next_press_us) =
             (self.window(start_us), load.press().map(|it| start_us + it.at_ms * 1_000));
         let mut running = Some(workload.start(load, products, window.end));
-        let (mut ticks, mut last_ticks) = (0_u32, 0);
-        while last_ticks < LAST_TICKS {
+        let mut ticks = 0_u32;
+        let mut last_audit = None;
+        while !last_audit.is_some_and(|round| self.is_audited(round)) {
             let (status, began) = (self.sample()?, Instant::now());
             if ticks.is_multiple_of(5) {
                 self.show_row(&show, (value.clone(), products), &window, &status);
@@ -88,8 +90,8 @@ impl ScratchShop {
             }
             if let Some(ended) = running.take_if(|it| it.is_finished()) {
                 ended.await.ok().flatten().ok_or(ShopError::Stopped)??;
+                last_audit = Some(self.parts.audit().findings().rounds + LAST_AUDITS);
             }
-            last_ticks += u32::from(running.is_none());
             sleep(TICK).await;
             self.parts.ask_database().await.map_err(|_| voided_by("A connection to the database failed"))?;
             ticks += 1;
@@ -100,6 +102,13 @@ impl ScratchShop {
             tally.mean_lateness() < MEAN_LATE_MAX && tally.lateness.iter().all(|late| *late < LATE_MAX)
         };
         Ok(journal.tally().as_ref().is_some_and(is_punctual))
+    }
+
+    /// Whether this round of the audit has ended. An idle shop needs no further round.
+    fn is_audited(&self, round: u64) -> bool {
+        let mut status = Status::new(String::new());
+        self.parts.report(&mut status);
+        status.idle || self.parts.audit().findings().rounds >= round
     }
 
     /// The measured time. That of bursts lasts as long as they do.
