@@ -222,20 +222,27 @@ pub(crate) async fn one_consumer_gets_the_copies_and_late_events_of_every_partit
     shop.stop().await;
 }
 
-/// Has the carrier fail under traffic, and returns the status when all is idle again.
-async fn carrier_outage(shop: &TestShop) -> Status {
+/// On a busy machine, a whole outage can pass before an order is ready to ship.
+const OUTAGES_MAX: usize = 10;
+
+/// Has the carrier fail under traffic until `has_struck`, and returns the status when all is idle again.
+async fn carrier_outage(shop: &TestShop, has_struck: impl Fn(&Status) -> bool) -> Status {
     set(shop, json!({ "orders_per_s": 20 })).await;
     shop.until("traffic", |it| it.sample.counters.handled > 10).await;
-    shop.trigger(json!({ "kind": "carrier-down" })).await;
-    shop.until("an outage", |it| it.down.carrier).await;
-    shop.until("the carrier's return", |it| !it.down.carrier).await;
+    for _ in 0..OUTAGES_MAX {
+        shop.trigger(json!({ "kind": "carrier-down" })).await;
+        shop.until("an outage", |it| it.down.carrier).await;
+        if has_struck(&shop.until("the carrier's return", |it| !it.down.carrier).await) {
+            break;
+        }
+    }
     set(shop, json!({ "orders_per_s": 0 })).await;
     shop.audited().await
 }
 
 pub(crate) async fn quick_retries_make_dead_letters_of_a_short_outage(on: &str) {
     let (_server, shop) = open(on, json!({}), json!({ "handler_attempts": 5 })).await;
-    let struck = carrier_outage(&shop).await.sample;
+    let struck = carrier_outage(&shop, |it| it.sample.gauges.dead_letters > 0).await.sample;
     let letters = shop.rows("dead_letters").await;
     assert!(!letters.is_empty() && letters.len() as u64 == struck.gauges.dead_letters, "{struck:#?}");
     assert_eq!(BTreeSet::from_iter(column(&letters, "deliveries")), ["5".to_owned()].into());
@@ -255,7 +262,7 @@ pub(crate) async fn quick_retries_make_dead_letters_of_a_short_outage(on: &str) 
 /// The wait is longer than Kafka's `max.poll.interval.ms`.
 pub(crate) async fn patient_retries_outlast_the_outage_and_keep_their_partition(on: &str) {
     let (_server, shop) = open(on, json!({}), json!({ "handler_retry_ms": 5_000 })).await;
-    let end = carrier_outage(&shop).await.sample;
+    let end = carrier_outage(&shop, |_| true).await.sample;
     assert_eq!((end.gauges.dead_letters, end.counters.duplicates_dropped, end.anomalies.total()), (0, 0, 0));
     assert!(end.handling.is_none_or(|handling| handling.p95_us > 2_000_000), "{end:#?}");
     shop.stop().await;
