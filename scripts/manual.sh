@@ -9,7 +9,11 @@ run_manual_tests() {
 
 check_links() { run_manual_tests test_links.py; }
 
-test_dev_script() { run_manual_tests test_dev.py && run_manual_tests test_setup.py; }
+test_dev_script() {
+    run_manual_tests test_dev.py
+    run_manual_tests test_setup.py
+    run_manual_tests test_ci_cache.py
+}
 
 # The program and the site must have been built.
 run_readme_tests() (

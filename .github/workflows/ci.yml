@@ -72,8 +72,8 @@ jobs:
         with:
           name: browser-tests
           path: |
-            end2end/test-results
-            end2end/playwright-report
+            ~/.cache/interleave/ci-source/end2end/test-results
+            ~/.cache/interleave/ci-source/end2end/playwright-report
           if-no-files-found: ignore
 
   # The other jobs pin Rust, but users build with the newest. New lints are no fault, so this job runs no linter.
