@@ -72,7 +72,7 @@ show_progress() {
 # tier, or those of the full tier that run alone.
 # It exports variables, so call it through `attempt`.
 run_rust_tests() {
-    local ignored selection servers name total
+    local ignored selection servers targets name total
     keep_in_memory
     # A failed assertion of ours says what was found. The frames of the runtime below it would only bury that.
     export RUST_BACKTRACE=0 RUST_TEST_THREADS=${RUST_TEST_THREADS:-$(($(count_cores) * TESTS_PER_CORE))}
@@ -80,6 +80,7 @@ run_rust_tests() {
     check_ignored_tests <<<"$ignored"
     selection=(--exact)
     servers=("${WITH_ALL_SERVERS[@]}")
+    targets=--workspace
     case $1 in
     plain)
         unset INTERLEAVE_TEST_{POSTGRES,MYSQL,NATS,ZOOKEEPER}
@@ -92,6 +93,7 @@ run_rust_tests() {
         leave_tests_to "$FULL_COMMAND"
         ;;
     more)
+        targets=--tests
         selection+=(--ignored)
         for name in $(names_for "$MORE_COMMAND" <<<"$ignored"); do selection+=("$name"); done
         ;;
@@ -101,12 +103,13 @@ run_rust_tests() {
         for name in $(names_of_lone_tests <<<"$ignored"); do selection+=(--skip "$name"); done
         ;;
     alone)
+        targets=--tests
         selection+=(--ignored --test-threads 1)
         for name in $(names_of_lone_tests <<<"$ignored"); do selection+=("$name"); done
         ;;
     esac
     total=$(cargo --quiet test --tests -- --list "${selection[@]}" | grep -c ': test$')
-    recording_failures "${servers[@]}" cargo test --no-fail-fast -- "${selection[@]}" | show_progress "$total"
+    recording_failures "${servers[@]}" cargo test "$targets" --no-fail-fast -- "${selection[@]}" | show_progress "$total"
 }
 
 # leave_tests_to COMMAND: takes that command's tests out of `selection`, and says how many they are.
