@@ -34,7 +34,7 @@ async fn search_stops_at_its_limit() {
 }
 
 #[tokio::test]
-#[ignore = "slow: ./dev test more"]
+#[ignore = "slow: ./dev test full rust"]
 async fn too_long_a_run_is_rejected() {
     let server = Server::start().await;
     let workload = json!({ "buyers": 64, "purchases": 5 });

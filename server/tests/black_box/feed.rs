@@ -135,7 +135,7 @@ const LONG: &str = r#"{"strategy":"optimistic","pace":"instant","retry":{"policy
     "workload":{"buyers":16,"purchases":100,"quantity":100000,"products":100,"think_ms":0}}"#;
 
 #[tokio::test]
-#[ignore = "slow: ./dev test more"]
+#[ignore = "slow: ./dev test full rust"]
 async fn stalled_client_delays_no_one_else() {
     let server = Server::start().await;
     let id = server.run(LONG).await;

@@ -159,7 +159,7 @@ async fn pages_are_compressed_on_request() {
 
 /// Uses the page's own schedule and pace, because a message that is late at a faster pace may not be late at this one.
 #[tokio::test]
-#[ignore = "slow: ./dev test more"]
+#[ignore = "slow: ./dev test full rust"]
 async fn default_message_runs_break_an_invariant() {
     let server = Server::start().await;
     let catalog: Catalog = server.get("/api/v1/catalog").await.json();

@@ -118,6 +118,7 @@ async fn run_can_be_cancelled_and_deleted() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn concurrent_deletes_never_conflict() {
     let server = Server::start().await;
     for _ in 0..10 {
@@ -132,6 +133,7 @@ async fn concurrent_deletes_never_conflict() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn full_queue_sends_retry_after() {
     let server = Server::start().await;
     let mut queued = 0;

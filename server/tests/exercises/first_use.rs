@@ -60,7 +60,7 @@ fn broken_programs() -> Folder {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn concurrent_first_uses_share_one_server_and_reading_starts_none() {
     let (data, temporary) = (Folder::new(), Folder::new());
     // Root runs PostgreSQL as another user.

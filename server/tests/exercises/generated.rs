@@ -112,7 +112,7 @@ async fn fuzz(run: impl AsyncFn(&mut Generator, &Options) -> Result<(), Failure>
 }
 
 #[tokio::test]
-#[ignore = "slow: ./dev test more"]
+#[ignore = "slow: ./dev test full rust"]
 async fn a_generated_script_gives_a_verdict_or_a_fault() {
     fuzz(async |generator, options| {
         let constants = if generator.below(3) == 0 { generator.lines(&LINES[..5]) } else { String::new() };
@@ -130,7 +130,7 @@ async fn a_generated_script_gives_a_verdict_or_a_fault() {
 }
 
 #[tokio::test]
-#[ignore = "slow: ./dev test more"]
+#[ignore = "slow: ./dev test full rust"]
 async fn a_generated_handler_gives_a_grade_or_a_fault() {
     let library = Library::default();
     let exercise = library.get("lost-update").unwrap();

@@ -233,7 +233,7 @@ async fn sqlite_passes_transactions_that_are_right_on_postgres() {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn serializable_is_solved_within_the_bound() {
     let library = on_postgres().await;
     let starter = &library.get("lost-update").unwrap().about.starter;
@@ -246,7 +246,7 @@ async fn serializable_is_solved_within_the_bound() {
 
 /// The fast tier grades a sample.
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn answers_of_learners_are_graded_rightly() {
     const FAST_STRIDE: usize = 20;
     let answers = include_str!("answers.txt").split("\n## ").skip(1);

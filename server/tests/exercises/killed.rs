@@ -86,6 +86,7 @@ async fn kill_at_every_stop(talk: &str) {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn short_talk_survives_a_kill_at_every_stop() {
     kill_at_every_stop("short").await;
 }

@@ -110,6 +110,7 @@ async fn a_guests_shops_and_traffic_are_limited() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test full rust"]
 async fn a_full_server_has_room_for_the_teacher() {
     let room = Room::open().await;
     join_all((1..SHOPS_MAX).map(async |_| room.guest().create(QUIET).await)).await;
@@ -124,6 +125,7 @@ async fn a_full_server_has_room_for_the_teacher() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test full rust"]
 async fn forty_guests_open_the_dashboard_at_once() {
     let room = Room::open().await;
     let teachers = room.teacher().create(QUIET).await;
@@ -209,6 +211,7 @@ async fn the_settings_in_a_talks_dashboard_links_are_checked() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn each_of_a_full_class_gets_a_ticket_or_sold_out() {
     let room = Room::open().await;
     let teacher = room.teacher();

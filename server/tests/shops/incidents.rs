@@ -30,7 +30,7 @@ fn short_cuts(incident: &Incident, case: &Case, file: &CaseFile) -> Vec<String> 
 }
 
 #[tokio::test]
-#[ignore = "slow: ./dev test more"]
+#[ignore = "slow: ./dev test full rust"]
 async fn no_filter_on_one_column_names_the_victims() {
     let server = Server::start().await;
     let cases =

@@ -42,7 +42,7 @@ fn ruling(entries: &[Entry], invariant: &str) -> Ruling {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn same_seed_gives_the_same_journal() {
     let (lab, _folder) = open_lab().await;
     let workload = json!({

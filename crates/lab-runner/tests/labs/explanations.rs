@@ -141,7 +141,7 @@ pub(crate) fn spec_at(address: &str, catalog: &Catalog) -> Option<Spec> {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn lone_buyer_is_reported_as_untested() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();

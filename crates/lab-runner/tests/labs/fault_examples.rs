@@ -8,7 +8,7 @@ use model::spec::{Pace, Spec};
 use crate::harness::{open_lab, run};
 
 #[tokio::test]
-#[ignore = "slow: ./dev test more"]
+#[ignore = "slow: ./dev test full rust"]
 async fn example_steps_occur_in_their_scenario() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();

@@ -117,7 +117,7 @@ async fn counterexamples_break_on_sqlite() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn counterexamples_break_on_postgres() {
     check_counterexamples("postgres").await;
 }
@@ -288,7 +288,7 @@ const NEEDS_ALL_CONSUMERS: [(&str, &str, &str); 6] = [
 ];
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn unprotected_consumer_breaks_strategies() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();

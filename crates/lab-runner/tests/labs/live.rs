@@ -46,7 +46,7 @@ async fn fixes_hold_in_live_runs() {
 
 /// No scheduler knows when a live run's last message has arrived: the actors must detect it together.
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn guarantees_hold_live_and_the_run_ends() {
     let (lab, _folder) = open_lab().await;
     for card in sample(&lab.catalog().strategies, 7) {
@@ -107,7 +107,7 @@ async fn wait_is_recorded_before_its_result() {
 
 /// A rebalance gives the partition to a consumer that was idle a moment before, which must not have exited.
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn rebalanced_partition_is_read_to_its_end() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {

@@ -81,7 +81,7 @@ async fn every_guarantee_of_the_shop_survives_an_outage_of_the_database() {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn every_guarantee_on_payments_survives_an_outage_of_the_database() {
     check_scenario("payments").await;
 }
@@ -106,7 +106,7 @@ fn with_outage(at_ms: u64, manner: &str) -> Value {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn scheduled_outage_is_reproducible() {
     let (lab, _folder) = open_lab().await;
     let strategies = ["outbox-polling", "outbox-notify", "publish-before-commit", "outbox-competing-by-key"];
@@ -259,7 +259,7 @@ fn inject(move_id: &str, port: OutageTarget) -> ManualMove {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn manual_database_cut_is_recorded() {
     let (lab, _folder) = open_lab().await;
     let id = long_run(&lab, "postgres").await;

@@ -49,7 +49,7 @@ async fn unreadable_row_blocks_only_its_order() {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn repeated_relay_kills_lose_nothing() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -68,7 +68,7 @@ async fn repeated_relay_kills_lose_nothing() {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn killed_relay_ends_when_others_are_done() {
     let (lab, _folder) = open_lab().await;
     for (store, strategy) in
@@ -147,6 +147,7 @@ async fn poll_covers_a_missed_notification() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn long_final_read_is_paged_and_cited() {
     let (lab, _folder) = open_lab().await;
     let mut asked = fields("publish-after-commit", json!({ "orders": 200 }));
@@ -237,7 +238,7 @@ async fn outbox_lane_drops_a_row_when_marked() {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn deleting_sent_rows_is_safe_with_unique_ids() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -254,7 +255,7 @@ async fn deleting_sent_rows_is_safe_with_unique_ids() {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn crash_loop_is_recorded_and_stopped() {
     let (lab, _folder) = open_lab().await;
     for strategy in ["outbox-cdc", "outbox-competing", "outbox-last-id", "outbox-polling&mark_together=1"] {
@@ -268,7 +269,7 @@ async fn crash_loop_is_recorded_and_stopped() {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn batch_settings_are_offered_only_if_used() {
     let (lab, _folder) = open_lab().await;
     let steps = |entries: &[Entry]| entries.iter().map(|entry| entry.step.clone()).collect::<Vec<_>>();
@@ -289,6 +290,7 @@ async fn batch_settings_are_offered_only_if_used() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn drain_rate_excludes_the_outage() {
     let (lab, _folder) = open_lab().await;
     for at_ms in (0..40).step_by(4) {

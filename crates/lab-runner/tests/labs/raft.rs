@@ -106,7 +106,7 @@ async fn no_majority_grants_and_revokes_nothing() {
 }
 
 #[tokio::test]
-#[ignore = "slow: ./dev test more"]
+#[ignore = "slow: ./dev test full rust"]
 async fn lagging_node_catches_up_by_snapshot() {
     /// More than two snapshots, and more than the log keeps.
     const COMMANDS: u32 = 2_500;

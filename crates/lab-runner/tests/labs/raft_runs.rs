@@ -152,6 +152,7 @@ async fn fenced_lock_survives_pauses() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn fenced_lock_survives_partitions() {
     let (lab, _folder) = open_lab().await;
     let places = ["buyer-1/fence#1", "buyer-2/write#1", "buyer-3/acquire#2", "buyer-1/release#2"];
@@ -159,7 +160,7 @@ async fn fenced_lock_survives_partitions() {
 }
 
 #[tokio::test]
-#[ignore = "slow: ./dev test more"]
+#[ignore = "slow: ./dev test full rust"]
 async fn same_seed_gives_the_same_journal() {
     let (lab, _folder) = open_lab().await;
     let cuts = at("cut-node", &["buyer-1/write#1", "buyer-2/acquire#2", "buyer-3/write#1"]);
@@ -206,7 +207,7 @@ async fn node_cut_is_refused_without_raft() {
 }
 
 #[tokio::test]
-#[ignore = "slow: ./dev test more"]
+#[ignore = "slow: ./dev test full rust"]
 async fn live_run_survives_a_manual_node_cut() {
     let (lab, _folder) = open_lab().await;
     let fields = json!({

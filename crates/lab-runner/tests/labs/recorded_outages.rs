@@ -35,7 +35,7 @@ async fn recorded_outage_also_tests_the_fix() {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn any_recorded_outage_ends_and_replays() {
     let (lab, _folder) = open_lab().await;
     let lists = [

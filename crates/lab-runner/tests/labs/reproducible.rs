@@ -71,7 +71,7 @@ async fn transaction_only_repeats_on_postgres() {
 /// An unprotected writer and the buyers may wait for one row in different ways, and the database must not choose among
 /// them.
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn run_with_an_unprotected_writer_repeats() {
     let (lab, _folder) = open_lab().await;
     let sells = |card: &&StrategyCard| card.scenarios.iter().any(|scenario| scenario == "stock");

@@ -70,7 +70,7 @@ async fn suggested_fixes_hold_on_sqlite() {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn suggested_fixes_hold_on_postgres() {
     check("postgres").await;
 }

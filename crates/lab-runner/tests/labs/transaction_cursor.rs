@@ -54,7 +54,7 @@ async fn outside_transaction_only_delays_the_run() {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn no_row_is_skipped_in_live_runs() {
     let (lab, _folder) = open_lab().await;
     for seed in seeds(1, 10) {

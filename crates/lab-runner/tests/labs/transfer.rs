@@ -64,7 +64,7 @@ async fn key_order_and_sqlite_avoid_deadlocks() {
 /// With several tellers, some are queued at their yield point, where the database cannot see that they complete a
 /// deadlock.
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn deadlock_with_queued_actors_is_resolved() {
     let (lab, _folder) = open_lab().await;
     let mut broken = 0;
@@ -86,7 +86,7 @@ async fn deadlock_with_queued_actors_is_resolved() {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn live_crossing_transfers_end_and_hold() {
     let (lab, _folder) = open_lab().await;
     for store in STORES {
@@ -103,7 +103,7 @@ async fn live_crossing_transfers_end_and_hold() {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn unprotected_writer_breaks_every_strategy() {
     let (lab, _folder) = open_lab().await;
     let catalog = lab.catalog();

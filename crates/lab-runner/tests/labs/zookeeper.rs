@@ -109,7 +109,7 @@ async fn fence_on_the_write_comes_too_late() {
 }
 
 #[tokio::test]
-#[ignore = "needs ZooKeeper: ./dev test more"]
+#[ignore = "slow: ./dev test full rust"]
 async fn fence_before_the_read_stops_a_stale_write() {
     let (lab, _folder) = open_lab().await;
     let spec =

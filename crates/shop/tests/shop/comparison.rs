@@ -70,7 +70,7 @@ async fn on_sqlite_a_row_lock_makes_all_products_take_turns_and_no_lock_loses_up
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs PostgreSQL and ZooKeeper: ./dev test more"]
+#[ignore = "slow: ./dev test full rust"]
 async fn a_comparison_runs_on_postgres_and_zookeeper() {
     let server = Server::start(Limits::default()).await;
     let shop = server.shop(json!({ "engine": { "store": "postgres", "locks": "zookeeper" } })).await;

@@ -15,7 +15,7 @@ pub(crate) async fn execute(shop: &TestShop, sql: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn an_order_ships_if_its_lease_release_fails() {
     let server = Server::start(Limits::default()).await;
     for failure in [

@@ -68,6 +68,7 @@ async fn traffic_pauses_without_a_visible_page_unless_a_program_uses_the_shop() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test full rust"]
 async fn a_full_server_replaces_only_a_shop_whose_page_was_closed() {
     let server = Server::start(Limits { shops: 5, unwatched: UNWATCHED, ..Limits::default() }).await;
     let teachers = start(&server, Priority::First).await.expect("a shop");

@@ -95,7 +95,7 @@ async fn prune_earlier_orders(shop: &TestShop) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn a_burst_counts_pruned_orders() {
     let server = Server::start(Limits { orders_kept: 2, ..Limits::default() }).await;
     for store in ["sqlite", "postgres"] {
@@ -144,6 +144,7 @@ async fn a_retry_after_the_sale_gets_its_ticket() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test full rust"]
 async fn a_switch_overtakes_queued_orders() {
     let server = Server::start(Limits::default()).await;
     let traffic = json!({ "orders_per_s": 0, "payment_check_ms": 300 });
@@ -161,6 +162,7 @@ async fn a_switch_overtakes_queued_orders() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test full rust"]
 async fn a_long_queue_causes_no_retry_storm() {
     let server = Server::start(Limits::default()).await;
     let shop = server.shop(json!({ "traffic": { "orders_per_s": 0, "payment_check_ms": 0 } })).await;
@@ -203,7 +205,7 @@ async fn a_reset_keeps_settings_and_watchers() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn a_shop_survives_lost_connections() {
     // A database of its own: the other tests' labs would sweep a schema that is without its owner for a moment.
     let name = format!("recovery_{}", uuid::Uuid::now_v7().simple());

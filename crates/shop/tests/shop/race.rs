@@ -103,7 +103,7 @@ async fn every_order_on_sqlite() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn every_order_on_postgres() {
     play_every_order(json!({ "store": "postgres" }), Stock::ALL).await;
 }
@@ -191,7 +191,7 @@ async fn a_reset_a_trigger_or_a_switch_ends_the_race_on_sqlite() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn a_reset_a_trigger_or_a_switch_ends_the_race_on_postgres() {
     end_early("postgres").await;
 }

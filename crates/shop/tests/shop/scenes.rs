@@ -152,7 +152,7 @@ async fn every_side_plays_on_sqlite() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn every_side_plays_on_postgres() {
     play_all(json!({ "store": "postgres" })).await;
 }

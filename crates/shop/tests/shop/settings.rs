@@ -70,6 +70,7 @@ async fn a_value_out_of_range_is_refused_with_its_range_and_changes_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test full rust"]
 async fn the_hot_product_gets_its_share_of_the_background_orders() {
     let traffic = json!({ "orders_per_s": 150, "hot_share": 50, "payment_check_ms": 0 });
     let (_server, shop) = open("embedded", json!({ "stock": "atomic-update" }), traffic).await;

@@ -260,17 +260,18 @@ macro_rules! tests {
 on_all_engines!(
     quick:
         an_unprotected_burst_loses_updates,
+        a_duplicate_ships_twice_without_the_inbox,
+        a_broker_outage_loses_events_or_fills_the_outbox,
+        only_a_fence_stops_a_paused_holder;
+    slow_on_servers:
         a_retry_without_a_key_orders_twice,
         a_crash_without_outbox_loses_an_event,
-        a_duplicate_ships_twice_without_the_inbox,
         a_relay_crash_ships_twice_without_the_inbox,
         a_consumer_crash_ships_twice_without_the_inbox,
         an_unchecked_reorder_leaves_a_stale_view,
-        a_broker_outage_loses_events_or_fills_the_outbox,
         a_slow_consumer_reorders_a_shared_queue,
         a_poison_message_waits_for_a_redrive,
         a_mutex_fails_on_two_replicas,
-        only_a_fence_stops_a_paused_holder,
         a_declined_payment_strands_a_unit_without_the_saga,
         a_compensation_needs_the_outbox_and_the_inbox,
         a_compensation_is_safe_beside_every_protection,
@@ -280,19 +281,18 @@ on_all_engines!(
         attempts_limit_optimistic_locking_and_nothing_else,
         with_keys_customers_who_send_again_order_once,
         quick_retries_make_dead_letters_of_a_short_outage,
-        a_copy_ships_again_only_after_the_inbox_has_forgotten;
-    slow_on_servers:
+        a_copy_ships_again_only_after_the_inbox_has_forgotten,
         random_faults_move_every_curve,
         marks_agree_with_the_counters_and_the_tables,
         a_rebalance_ships_twice_without_the_inbox,
         each_stock_protection_prevents_oversell,
         protections_survive_random_triggers,
-        a_retry_storm_outlasts_its_spike_and_orders_twice,
-        consumers_beyond_the_partitions_get_nothing,
         one_consumer_gets_the_copies_and_late_events_of_every_partition,
-        patient_retries_outlast_the_outage_and_keep_their_partition,
-        random_settings_and_outages_leave_no_wrong_row;
+        patient_retries_outlast_the_outage_and_keep_their_partition;
     slow:
+        consumers_beyond_the_partitions_get_nothing,
+        a_retry_storm_outlasts_its_spike_and_orders_twice,
+        random_settings_and_outages_leave_no_wrong_row,
         a_soak_of_random_faults_does_no_damage,
         a_minute_of_marks_agrees_with_the_counters_and_the_tables,
         every_side_plays,

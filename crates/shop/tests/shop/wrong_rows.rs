@@ -79,6 +79,7 @@ async fn each_replay_does_its_damage_without_the_fix_and_none_with_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: ./dev test full rust"]
 async fn a_flood_of_one_kind_hides_neither_the_rows_nor_the_evidence_of_another() {
     let server = Server::start(Limits::default()).await;
     let shop =

@@ -109,6 +109,7 @@ async fn sweep<S: Strategy<Value = String>>(
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn generated_scripts_have_the_same_final_states_on_sqlite() {
     sweep(Database::Sqlite, script, 40, 300).await;
 }
@@ -239,7 +240,7 @@ async fn equal_rows_are_not_enough_for_equal_states() {
 }
 
 #[tokio::test]
-#[ignore = "needs MariaDB: ./dev test more"]
+#[ignore = "slow: ./dev test full rust"]
 async fn three_sessions_on_three_rows_need_few_runs() {
     let updates: String = (1..=3).map(|id| format!("update a set n = n + 1 where id = {id};\n")).collect();
     let text = format!(
@@ -285,7 +286,7 @@ async fn hidden_dependencies_are_conflicts() {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn pruning_of_locks_and_logs_loses_no_state() {
     const DOUBLE: &str =
         "select n from a where id = 1 \\gset\nupdate a set n = :n * 2 + :client_id where id = 1;";

@@ -5,7 +5,7 @@ use sql_check::{Database, SERIAL_INVARIANT, Verdict, examples};
 use crate::{check, with_table};
 
 #[tokio::test]
-#[ignore = "needs MariaDB: ./dev test more"]
+#[ignore = "slow: ./dev test full rust"]
 async fn examples_without_their_invariants_keep_their_verdicts() {
     for name in [
         "lost-update",

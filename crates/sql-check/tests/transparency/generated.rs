@@ -233,7 +233,7 @@ async fn generated_sessions_match_a_plain_driver_on_sqlite() {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn generated_sessions_match_a_plain_driver_on_postgres() {
     compare(Database::Postgres, &POSTGRES, 6).await;
 }

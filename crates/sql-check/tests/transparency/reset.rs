@@ -121,7 +121,7 @@ async fn a_table_that_a_function_creates_is_gone_in_the_next_run() {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
+#[ignore = "slow: ./dev test full rust"]
 async fn forced_row_security_hides_no_row_from_invariants_or_the_comparison() {
     let setup = "create table signup (tenant text, n int);\ninsert into signup values ('acme', 0);
         alter table signup enable row level security, force row level security;

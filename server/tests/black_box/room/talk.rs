@@ -159,6 +159,7 @@ async fn following_screens_leave_a_shop_with_the_projector() {
 }
 
 #[tokio::test]
+#[ignore = "slow: ./dev test full rust"]
 async fn unknown_key_is_refused_on_every_page() {
     let catalog = Workshop::open().await.catalog().await;
     let saved = Vec::from_iter(include_str!("../addresses.txt").lines());

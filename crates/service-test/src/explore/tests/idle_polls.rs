@@ -53,6 +53,7 @@ fn case(system: System) -> Case {
 }
 
 #[test]
+#[ignore = "slow: ./dev test full rust"]
 fn a_poller_that_counts_empty_polls_can_give_up() {
     for (milliseconds, limit) in [(50, 2), (50, 5), (50, 10), (50, 25), (50, 40), (150, 32), (1_000, 5)] {
         case(with_task(requesting(&[OPEN, PAY]), milliseconds, limit, DROP_OPEN)).assert(Broken);

@@ -56,6 +56,7 @@ fn a_job_that_is_queued_on_each_tick_is_done_twice() {
 }
 
 #[test]
+#[ignore = "slow: ./dev test full rust"]
 fn a_consumer_that_only_reacts_to_a_scheduler_does_not_starve_the_others() {
     let case = scheduler(async |process| _ = process.sql("update job set owner = owner + 1").await);
     let system = case.system.command("finisher", async |process: Process| {
@@ -219,6 +220,7 @@ fn a_pause_can_last_until_each_deadline() {
 }
 
 #[test]
+#[ignore = "slow: ./dev test full rust"]
 fn too_many_deadlines_for_a_pause_are_named() {
     let careful = "update job set state = 'done', credits = 1 where id = 1 and state = 'new'";
     assert_eq!(

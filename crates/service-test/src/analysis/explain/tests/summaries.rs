@@ -124,6 +124,7 @@ fn secrets_are_masked_before_they_are_cut() {
 }
 
 #[test]
+#[ignore = "slow: ./dev test full rust"]
 fn thousands_of_steps_give_a_short_summary() {
     let columns: Vec<String> = (0..200).map(|index| format!("column_{index}")).collect();
     let wide = table("wide", &columns.iter().map(String::as_str).collect::<Vec<_>>());
