@@ -1,7 +1,7 @@
 """One bug for each broker, and walks that were recorded on the real ones. The full tier has the other clients."""
 
 from consumers import AMQP, KAFKA, SQS, ConsumerCase, balance_is, texts
-from harness import python, rows
+from harness import full_tier, python, rows
 from walks import WalkCase, recorded
 
 
@@ -22,6 +22,7 @@ class Kafka(ConsumerCase):
         file = self.credits("expire", messages=2, copies=2, HANDLER="overwrite") | balance_is(10)
         self.assert_found(file, 1, "stale-overwrite", "lease-lost")
 
+    @full_tier
     def test_keys_that_hash_to_one_partition_are_tried_apart(self) -> None:
         file = self.credits(messages=2, HANDLER="overwrite") | balance_is(10)
         file["topic"] = [{"name": "credits", "partitions": 2}]

@@ -10,6 +10,7 @@ from harness import (
     Case,
     Table,
     file_of,
+    full_tier,
     post,
     rows,
     session,
@@ -32,6 +33,7 @@ class Faults(Case):
         report = self.assert_holds(file_of(buyer, faults=["crash"]))
         self.assertEqual(report["bound"]["faults"], ["crash"])
 
+    @full_tier
     def test_crash_releases_its_locks_for_the_other_session(self) -> None:
         self.assert_holds(
             file_of(session(post(*SAFE_SALE, isolation="read committed")), faults=["crash"]), *FAULT_BOUND
@@ -71,11 +73,13 @@ class Background(Case):
         buyers = session(post(*SAFE_SALE, ADD_EVENT, *statements, isolation="read committed"))
         return file_of(buyers, invariant=PUBLISHED, service={"env": OUTSIDE | env}, **keys)
 
+    @full_tier
     def test_after_runs_when_the_sessions_have_ended(self) -> None:
         file = self.outbox({}, after=[{"method": "POST", "path": "/relay"}])
         file["invariant"].append({"sql": "select bool_and(session = 'after') from interleave.calls"})
         self.assert_holds(file)
 
+    @full_tier
     def test_poller_finishes_before_the_invariants(self) -> None:
         file = self.outbox({"WAKE": "poll"})
         file["invariant"].append({"sql": "select bool_and(session = 'background') from interleave.calls"})
@@ -86,11 +90,13 @@ class Background(Case):
         file["invariant"][0]["sql"] = "select count(*) = (select count(*) from sale) from interleave.calls"
         self.assert_broken(file)
 
+    @full_tier
     def test_poller_does_not_hide_a_race(self) -> None:
         report = self.assert_broken(file_of(session(post(*OVERSELL)), service={"env": OUTSIDE | {"WAKE": "poll"}}))
         polls = {step["session"] for step in report["counterexample"] if "outbox" in step["sql"]}
         self.assertLessEqual(polls, {"background"})
 
+    @full_tier
     def test_listener_is_notified(self) -> None:
         self.assert_holds(self.outbox({"WAKE": "listen"}, "select pg_notify('outbox', '')"))
 
@@ -100,6 +106,7 @@ class Background(Case):
     def test_work_after_the_response_is_awaited(self) -> None:
         self.assert_holds(file_of(session(post(*SAFE_SALE, path="/later"))))
 
+    @full_tier
     def test_work_250_ms_after_the_response_is_awaited(self) -> None:
         self.assert_holds(file_of(session(post(*SAFE_SALE, path="/later?ms=250"))))
 
@@ -110,5 +117,6 @@ class Background(Case):
     def test_race_behind_promise_all_is_broken(self) -> None:
         self.assert_broken(self.together(TAKE, SELL))
 
+    @full_tier
     def test_promise_all_holds_with_a_conditional_update(self) -> None:
         self.assert_holds(self.together(*SAFE_SALE))

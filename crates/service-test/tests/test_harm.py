@@ -1,7 +1,7 @@
 """A test leaves the user's other databases alone, and shows no secret. The folder full has more."""
 
 from development import DevelopmentCase, shop
-from harness import BROKEN, Table, session
+from harness import BROKEN, Table, full_tier, session
 from scripted import (
     ADD,
     COUNTER,
@@ -44,6 +44,7 @@ class OwnServers(DevelopmentCase):
         self.write_dotenv()
         self.assert_led_to_ours(shop(OVERRIDE="1"))
 
+    @full_tier
     def test_address_that_is_pasted_into_env_leads_to_ours(self) -> None:
         self.assert_holds(shop(REDIS_URL=self.redis_url))
         self.assert_untouched()

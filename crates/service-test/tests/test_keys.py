@@ -31,6 +31,7 @@ class Keys(ScriptedCase):
         intruder = session(request(READ, answer=403) | {"status": [403]}, name="intruder", copies=1)
         self.assert_holds(scripted(two(ADD), intruder))
 
+    @full_tier
     def test_ignored_column_is_not_compared(self) -> None:
         self.assert_holds(renamed(ignore=["log.label"]))
 

@@ -48,6 +48,7 @@ class Publishes(ScriptedCase):
         self.assertEqual((len(steps(report, "fault")), steps(report, "call")), (1, []))
         self.assert_holds(relay(client, fixed))
 
+    @full_tier
     def test_rabbitmq(self) -> None:
         self.assert_needs_its_result("pika", fixed="reconnect")
 

@@ -159,6 +159,7 @@ class TriesInMemory(ScriptedCase):
     IS_DONE = "select state = 'done' from job"
     DO = "update job set state = 'done'"
 
+    @full_tier
     def test_poller_gives_up_while_a_transaction_has_locked_its_row(self) -> None:
         def locked_out(*otherwise: Step) -> Table:
             request = one("insert into job values (1, 'new')", *transaction("update job set note = 'checked'"))

@@ -37,6 +37,7 @@ class ShortReport(ScriptedCase):
         self.assertRegex("\n".join(lines[:5]), r"(?s)lost update.*n = 0.*Fix")
         self.assertRegex("\n".join(lines), r"… \d+ statements")
 
+    @full_tier
     def test_long_trace_keeps_each_refusal_and_names_whose_row_it_met(self) -> None:
         noise = repeat(10, READ)
         claim = "insert into inbox values (1) on conflict do nothing"

@@ -16,6 +16,7 @@ from scripted import (
 
 
 class Runs(ScriptedCase):
+    @full_tier
     def test_steps_under_one_lock_add_no_runs(self) -> None:
         def runs(updates: int) -> int:
             under_the_lock = [f"update total set n = n + 1 where id = {row}" for row in range(updates)]

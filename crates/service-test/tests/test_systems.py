@@ -1,11 +1,12 @@
 """Several services and databases, and change data capture. full/test_systems_in_depth.py has the rest."""
 
-from harness import EXAMPLES, rows
+from harness import EXAMPLES, full_tier, rows
 from scripted import ADD, READ, WRITE, ScriptedCase, ask, cause_of, transaction
 from systems import clients, counts, event, system
 
 
 class Systems(ScriptedCase):
+    @full_tier
     def test_each_service_writes_its_own_database(self) -> None:
         self.assert_holds(system(clients(ADD, ADD, ask("BILLING", ADD)), invariant=counts(2, 1)))
 
@@ -16,6 +17,7 @@ class Systems(ScriptedCase):
             (rows(report, "orders.counter"), rows(report, "billing.counter")), ([["1", "2"]], [["1", "1"]])
         )
 
+    @full_tier
     def test_only_committed_rows_are_published_also_if_they_were_deleted(self) -> None:
         kept = transaction(event(1), "savepoint s", event(2), "rollback to s", event(3), "delete from outbox")
         sql = """select array_agg(concat_ws(' ', destination, key, headers->>'id', body->'n') order by number)
@@ -23,6 +25,7 @@ class Systems(ScriptedCase):
         file = system(clients(*kept, "begin", event(4), "rollback"), invariant=sql, cdc=[{"table": "outbox"}])
         self.assertIn("stand-in for Debezium", " ".join(self.assert_holds(file)["notes"]))
 
+    @full_tier
     def test_example_releases_its_goods_twice(self) -> None:
         report = self.assert_broken({"extends": str(EXAMPLES / "saga/declined.toml")}, invariant=None)
         self.assertEqual(rows(report, "stock.item"), [["7"]])

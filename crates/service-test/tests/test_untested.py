@@ -33,6 +33,7 @@ class Calls(ScriptedCase):
         pay = branch("select from counter where n = 0", [call(), "update counter set n = 1"])
         self.assert_undecided(scripted(two(pay), invariant=None, **QUICK), "POST /events.*2 against 1.*invariant")
 
+    @full_tier
     def test_charge_that_a_crash_repeats_is_undecided_unless_it_repeats_its_key(self) -> None:
         def paying(key: str) -> Table:
             pay = branch("select from counter where n = 0", [call(key=key), "update counter set n = 1"])
@@ -41,6 +42,7 @@ class Calls(ScriptedCase):
         self.assert_undecided(paying("none"), "with a fault made the call POST /events.*2 against 1")
         self.assert_holds(paying("order-1"))
 
+    @full_tier
     def test_second_publish_is_undecided_unless_a_fault_has_caused_it(self) -> None:
         ship = branch("select from counter where n = 0", [send("ship"), "update counter set n = 1"])
         keys: Table = {"invariant": None, "service": service(AMQP_URL="{{amqp_url}}"), **QUICK}
@@ -85,6 +87,7 @@ class CalledService(ScriptedCase):
         clients = two(ask("BILLING", *steps), values={"order": "order-1"})
         return scripted(clients, sql=COUNTER, invariant=COUNTED_ONCE, service=services, **QUICK)
 
+    @full_tier
     def test_set_in_memory_stops_no_duplicate_of_another_process(self) -> None:
         self.assert_broken(self.system(first_time("order", 200), ADD))
 
@@ -119,6 +122,7 @@ class EarlyMessage(ScriptedCase):
             **QUICK,
         )
 
+    @full_tier
     def test_kafka_consumer_that_gives_up_after_ten_tries_is_broken(self) -> None:
         self.assert_broken(self.family(KAFKA, ATTEMPTS="10"))
 

@@ -93,6 +93,7 @@ class Processes(Case):
     def test_fix_holds_in_a_shared_process(self) -> None:
         self.assert_holds(file_of(session(post(*SAFE_SALE, isolation="read committed")), service={"processes": 1}))
 
+    @full_tier
     def test_pool_of_one_is_undecided(self) -> None:
         service = {"processes": 1, "env": {"POOL_SIZE": "1"}}
         self.assert_undecided(file_of(session(post(*OVERSELL, isolation="read committed")), service=service), "pool")
