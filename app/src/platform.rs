@@ -3,6 +3,8 @@
 pub(crate) mod browser;
 pub(crate) mod clipboard;
 pub(crate) mod embedded;
+#[cfg(feature = "hydrate")]
+pub(crate) mod next_task;
 pub mod reactive;
 #[cfg(feature = "ssr")]
 pub(crate) mod scripts;

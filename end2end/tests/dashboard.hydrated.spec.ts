@@ -80,6 +80,23 @@ test('the outbox fills during a broker outage and drains after it', async ({ lab
   await expect(lab.at('tile-outbox-value')).toHaveText('0');
 });
 
+test('a page that has fallen behind draws its backlog at once', async ({ lab }) => {
+  await open(lab, 'orders_per_s=5');
+  const line = lab.at('curve-outbox').locator('path.is-first');
+  await expect(line).toHaveAttribute('d', /([ML][\d,]+){2}/);
+  await line.evaluate((path) => {
+    const countPoints = (): number => path.getAttribute('d')!.split('L').length;
+    let points = countPoints();
+    new MutationObserver(() => {
+      if (countPoints() - points >= 3) path.setAttribute('data-has-jumped', 'true');
+      points = countPoints();
+    }).observe(path, { attributeFilter: ['d'] });
+    // The page is busy, and the feed's samples pile up.
+    for (const end = Date.now() + 5_000; Date.now() < end; );
+  });
+  await expect(line).toHaveAttribute('data-has-jumped', 'true');
+});
+
 test('a dropped feed comes back without a hole, and a gone shop is replaced with the same settings', async ({ lab }) => {
   lab.watch.allow(/status of 404/);
   let socket: WebSocketRoute | undefined;

@@ -131,7 +131,7 @@ mod in_browser {
     use std::pin::pin;
 
     use futures::future::{Either, select};
-    use futures::{SinkExt, StreamExt};
+    use futures::{FutureExt, SinkExt, StreamExt};
     use gloo_net::http::{self, RequestBuilder};
     use gloo_net::websocket::Message;
     use gloo_net::websocket::futures::WebSocket;
@@ -139,6 +139,7 @@ mod in_browser {
 
     use super::{Method, Response};
     use crate::platform::browser::sleep;
+    use crate::platform::next_task::next_task;
     use crate::platform::static_site::StaticSite;
 
     /// A shop's feed sends several frames a second, so a connection that is silent for this long is dead.
@@ -201,11 +202,28 @@ mod in_browser {
         }
 
         /// Returns the next text, or nothing once the connection is lost.
+        ///
+        /// Texts that have piled up are returned without a pause, so the page is drawn once for all of them. If it were
+        /// drawn for each, a slow device would fall further and further behind, and freeze.
         pub async fn next(&mut self) -> Option<String> {
-            match select(self.0.next(), pin!(sleep(SILENCE_MS_MAX))).await {
-                Either::Left((Some(Ok(Message::Text(text))), _)) => Some(text),
-                _ => None,
+            let message = match self.0.next().now_or_never() {
+                Some(piled_up) => piled_up?.ok()?,
+                None => self.wait_for_message().await?,
+            };
+            match message {
+                Message::Text(text) => Some(text),
+                Message::Bytes(_) => None,
             }
+        }
+
+        async fn wait_for_message(&mut self) -> Option<Message> {
+            let message = match select(self.0.next(), pin!(sleep(SILENCE_MS_MAX))).await {
+                Either::Left((message, _)) => message?.ok()?,
+                Either::Right(_) => return None,
+            };
+            // Meanwhile the browser hands over the other messages that it has received.
+            next_task().await;
+            Some(message)
         }
     }
 }
