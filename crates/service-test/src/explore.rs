@@ -4,7 +4,7 @@
 //! - A finding that needs no race and no fault is kept, and the search goes on for others.
 //! - When a run teaches us of a poller or a timer, the search begins again.
 //! - `holds` needs an exhausted search, some bursts, a last serial run like the first, pollers that stay idle,
-//!   and no doubt.
+//!   a wait for slow timers, and no doubt.
 
 mod aged_values;
 mod announcer;
@@ -116,7 +116,7 @@ struct Attempt {
     /// A summary of the step at which a run last diverged from its planned schedule.
     divergence: Option<String>,
     replayed: Option<Replayed>,
-    /// The verdict's sentence on an invariant whose data neither a run nor a timer has changed.
+    /// The verdict's sentence on the wait in which no timer changed the result.
     timer_caveat: Option<String>,
     /// Whether the dashboard's list of fault scenarios has been built since the search last restarted.
     is_surveyed: bool,
@@ -147,10 +147,11 @@ impl Attempt {
         self.doubts.iter().any(|doubt| doubt.reason.is_late_work())
     }
 
-    /// Whether the processes have run freely for the sake of an untested invariant.
+    /// Whether the processes have run freely, so that a slow timer could fire.
     fn has_awaited_timers(&self) -> bool {
-        let has_fired =
-            self.doubts.iter().any(|doubt| matches!(doubt.reason, Reason::ChangedOnlyByTimer { .. }));
+        let has_fired = self.doubts.iter().any(|doubt| {
+            matches!(doubt.reason, Reason::ChangedOnlyByTimer { .. } | Reason::ChangedAfterRun { .. })
+        });
         has_fired || self.timer_caveat.is_some()
     }
 

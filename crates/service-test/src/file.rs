@@ -60,7 +60,7 @@ pub(crate) struct Parts {
     pub folder: PathBuf,
     /// The line of the `extends` key, where errors in inherited values are reported.
     pub extends_line: Option<LineNumber>,
-    /// A hash of the settings that affect a run. Ignores formatting, invariants and `preemptions`.
+    /// A hash of the settings that affect a run. Ignores formatting, invariants, `preemptions` and `settle_ms`.
     pub fingerprint: String,
     /// The same as earlier releases saved it, which hashed `faults = []` too.
     pub earlier_fingerprint: String,

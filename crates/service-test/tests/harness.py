@@ -164,8 +164,9 @@ class Case(unittest.TestCase):
         return Ended(program.returncode, stdout, stderr)
 
     def expect(self, code: int, file: Table | str | bytes, *flags: str) -> Ended:
-        # Only a verdict that must not be `broken` needs the whole grace period.
-        ended = self.finish(self.start(file, *flags, *(SHORT_GRACE if code == BROKEN else ())))
+        # Both `holds` and `broken` wait for the grace period first. A test that needs all of it says so in its flags.
+        grace = SHORT_GRACE if code in (HOLDS, BROKEN) and "--grace" not in flags else ()
+        ended = self.finish(self.start(file, *flags, *grace))
         text = self.path.read_text(errors="replace")
         self.assertEqual(ended.code, code, f"\n{text}\n{ended.stdout}\n{ended.stderr}")
         return ended

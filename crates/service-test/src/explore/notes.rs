@@ -139,8 +139,8 @@ pub(super) fn caveats(world: &World, timing: &Timing, attempt: &Attempt) -> Vec<
         .chain(timing.endless_jobs.caveat())
         .chain(timing.tries.caveats())
         .chain(idle)
-        .chain(attempt.timer_caveat.clone())
         .chain(inferred_orders(world))
+        .chain(attempt.timer_caveat.clone())
         .collect()
 }
 

@@ -11,13 +11,19 @@ use super::{Body, Content, Parts, Request};
 /// How many bytes of the SHA-256 digest to keep. Fingerprints detect edits and are not a security measure.
 const BYTES_KEPT: usize = 16;
 
-/// Hashes all settings that affect how a run executes. `faults = []` only narrows the search, so it is left out.
+/// Hashes all settings that affect how a run executes.
+///
+/// `faults = []` only narrows the search, and `settle_ms` only sets its waits, so both are left out.
 pub(crate) fn of_runs(top: &Top<'_>, file: &Parts) -> Result<String, ScriptError> {
-    let keys = keys_of_runs().filter(|key| *key != "faults" || file.has_faults());
+    let keys = keys_of_runs().filter(|key| match *key {
+        "faults" => file.has_faults(),
+        "settle_ms" => false,
+        _ => true,
+    });
     hash(top, keys, file, file.requests())
 }
 
-/// Hashes the same settings, and `faults = []` too, as the saved runs of earlier releases have it.
+/// Hashes the same settings, and those two as well, as the saved runs of earlier releases have them.
 pub(crate) fn of_earlier_runs(top: &Top<'_>, file: &Parts) -> Result<String, ScriptError> {
     hash(top, keys_of_runs(), file, file.requests())
 }

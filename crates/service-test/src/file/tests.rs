@@ -303,6 +303,7 @@ fn the_lines_that_switch_a_default_off_keep_the_fingerprint() {
     let plain = format!("{CONSUMER}[[message]]\ntopic = 'a'\n");
     let of = |text: &str| parse(text).unwrap().0;
     assert_eq!(of(&format!("faults = []\n{plain}deliveries = 1")).fingerprint, of(&plain).fingerprint);
+    assert_eq!(of(&format!("settle_ms = 2200\n{plain}")).fingerprint, of(&plain).fingerprint);
     assert_ne!(of(&format!("faults = ['crash']\n{plain}")).fingerprint, of(&plain).fingerprint);
     assert_eq!(of(&format!("faults = []\n{plain}")).earlier_fingerprint, "0a9a2fb0d4dac073a9e54875e3e2dadb");
 }

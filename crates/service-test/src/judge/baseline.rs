@@ -274,7 +274,7 @@ fn refuse_unusable(world: &mut World, first: &mut Record) -> Result<(), Failure>
     first.take_failed_capture().map_or(Ok(()), Err)
 }
 
-fn matters(world: &World, table: &TableInfo) -> bool {
+pub(super) fn matters(world: &World, table: &TableInfo) -> bool {
     let is_ignored = world.file.ignore.iter().any(|entry| entry.text == table.name);
     !is_ignored && !is_library_table(table) && !world.testbed.router().heartbeats.has_table(table)
 }

@@ -9,6 +9,7 @@ use std::rc::Rc;
 
 use fake_brokers::Act;
 
+use super::baseline;
 use crate::file::Invariant;
 use crate::step::StepBody;
 use crate::step::rows::TableInfo;
@@ -88,6 +89,21 @@ impl Changes {
         }
         untested
     }
+}
+
+/// Everything that the verdict rests on.
+///
+/// A request of `[[after]]` may read any table, and a test without an invariant compares them all.
+pub(crate) fn judged_sources(world: &World) -> Vec<Source> {
+    let file = &world.file;
+    let mut sources: Vec<_> =
+        file.invariants.iter().flat_map(|invariant| sources_of(world, invariant)).collect();
+    if file.invariants.is_empty() || !file.after.is_empty() {
+        let tables = world.testbed.database.tables();
+        let compared = tables.all().iter().filter(|table| baseline::matters(world, table));
+        sources.extend(compared.map(|table| Source::Table(vec![Rc::clone(table)])));
+    }
+    sources
 }
 
 /// Whether an invariant reads one of the lists in the schema `interleave`, such as `calls`.

@@ -90,6 +90,10 @@ pub(crate) enum Reason {
         source: String,
         invariant: String,
     },
+    ChangedAfterRun {
+        /// The table or list that a timer has changed.
+        source: String,
+    },
     NoStatement,
     NoEffect,
     SingleWorker {

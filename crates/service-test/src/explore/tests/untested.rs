@@ -10,6 +10,7 @@ const ORDERS: &str = "create table orders (id bigint, state text); create table 
     create table price (amount bigint); insert into price values (2);
     create table refund (id bigint); insert into refund values (7);";
 const CHARGED_ONCE: &str = "select count(*) <= 1 from interleave.calls";
+const NO_TIMER: &str = "No timer changed the result within 60 s after a run.";
 
 /// A request stores an order. Every 30 s, a timer in each process does `charge` for each new order.
 fn slow_timer(invariant: &str, charge: impl AsyncFn(Process) + Clone + 'static) -> Case {
@@ -76,8 +77,38 @@ fn a_table_that_requests_read_and_only_a_slow_timer_changes_is_undecided() {
 }
 
 #[test]
-fn an_invariant_on_tables_that_runs_change_needs_no_wait() {
-    let outcome = slow_timer("select count(*) = 2 from orders", async |_| ()).assert(Holds);
+fn a_slow_timer_that_changes_what_the_runs_change_too_is_undecided() {
+    let order_again = async |process: Process| _ = process.sql("insert into orders values (1, 'new')").await;
+    let case = slow_timer("select count(*) = 2 from orders", order_again);
+    assert_eq!(case.undecided(), Reason::ChangedAfterRun { source: "orders".into() });
+}
+
+#[test]
+fn without_an_invariant_a_slow_timer_that_changes_any_table_is_undecided() {
+    let mut case = slow_timer("", async |_| ());
+    case.tables = format!("[setup]\nsql = {ORDERS:?}\n");
+    assert_eq!(case.clients(2).undecided(), Reason::ChangedAfterRun { source: "orders".into() });
+}
+
+/// Each request stores an order, and no timer runs.
+fn without_timer() -> Case {
+    let system = System::default().route("/", async |process: Process| {
+        process.sql("insert into orders values (1, 'new')").await;
+        201
+    });
+    Case::new(ORDERS, "select count(*) = 2 from orders", system).clients(2)
+}
+
+#[test]
+fn holds_names_its_wait_for_slow_timers() {
+    let outcome = without_timer().assert(Holds);
+    assert_eq!(outcome.caveats, [NO_TIMER]);
+    assert!(outcome.seconds >= 60, "{outcome:#?}");
+}
+
+#[test]
+fn settle_ms_shortens_the_wait_for_slow_timers() {
+    let outcome = without_timer().key("settle_ms = 2000").assert(Holds);
     assert!(outcome.caveats.is_empty() && outcome.seconds < 30, "{outcome:#?}");
 }
 
@@ -114,7 +145,7 @@ fn refund(has_lock: bool, webhook_keys: &str) -> Case {
 #[test]
 fn a_webhook_waits_for_its_call_but_not_for_the_booking() {
     let outcome = refund(true, "after_call = '/refunds'").assert(Holds);
-    assert!(outcome.caveats.is_empty(), "{outcome:#?}");
+    assert_eq!(outcome.caveats, [NO_TIMER]);
     let outcome = refund(false, "after_call = '/refunds'").assert(Broken);
     let place = |text: &str| outcome.counterexample.iter().position(|step| step.contains(text)).unwrap();
     assert!(place("/refunds") < place("/webhook"), "{outcome:#?}");

@@ -181,6 +181,11 @@ impl fmt::Display for Reason {
                 "the invariant {invariant:?} was not tested. No run changed {source}, but a timer did so when the \
                  processes ran freely. Shorten that timer to less than a second for the test, as with a variable in env"
             ),
+            Self::ChangedAfterRun { source } => write!(
+                out,
+                "a timer changed {source} after a run had ended, so no run tested that work. Shorten that timer to \
+                 less than a second for the test, as with a variable in env"
+            ),
             Self::NoStatement => write!(
                 out,
                 "no request sent a statement through the proxy, so nothing was tested; check that the requests use \
