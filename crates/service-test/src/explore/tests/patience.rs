@@ -67,7 +67,10 @@ fn endless_retries_hold_and_the_verdict_names_the_outage_that_was_tried() {
 
 #[test]
 fn a_short_breaker_is_learned_and_a_long_one_is_undecided() {
-    assert_eq!(relay_with_breaker(3).assert(Holds).caveats.len(), 1);
+    let outcome = relay_with_breaker(3).assert(Holds);
+    let [pause, timers] = outcome.caveats.as_slice() else { panic!("{outcome:#?}") };
+    assert!(pause.starts_with("After a fault, new work waited"), "{pause}");
+    assert!(timers.starts_with("No timer changed the result"), "{timers}");
     assert!(matches!(relay_with_breaker(30).undecided(), Reason::RepairedLate { .. }));
 }
 
