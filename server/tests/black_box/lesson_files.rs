@@ -184,7 +184,10 @@ async fn every_link_reaches_its_lesson() {
         let Some(recipe) = &lesson.recipe else { continue };
         let (lesson, recipe) = (format!("/lessons/{}", lesson.name), format!("/recipes/{recipe}"));
         for (from, to) in [(&lesson, &recipe), (&recipe, &lesson)] {
-            assert!(server.get(from).await.body.contains(&format!("href=\"{to}\"")), "{from} to {to}");
+            // A page that belongs to several subjects is linked with the subject that the reader is in.
+            let links = [format!("href=\"{to}\""), format!("href=\"{to}?subject=")];
+            let page = server.get(from).await.body;
+            assert!(links.iter().any(|link| page.contains(link)), "{from} to {to}");
         }
     }
 }

@@ -178,6 +178,8 @@ async fn doctor_checks_a_talk_beside_its_running_server() {
     let address = &found(r"listens on http://(\S+)", &workshop.printed)[0];
     let doctor = |flags: &[&str]| {
         let mut command = test_support::program(env!("CARGO_BIN_EXE_interleave"));
+        // `cargo test` builds no page, and without a site `doctor` fails.
+        command.env("INTERLEAVE_SITE", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/empty-site"));
         command.args(["doctor", "--listen", address, "--data"]).arg(&data.0).args(flags).output().unwrap()
     };
     let output = doctor(&["--playlist", "short"]);
