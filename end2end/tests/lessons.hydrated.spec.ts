@@ -61,6 +61,7 @@ test('whoever plays all of a lesson finds it ticked, and goes on to the next, or
   await expect(lab.at('lesson-next')).toContainText(lessons.find(({ name }) => name === 'two-rows')!.title);
   await lab.open('/lessons');
   await expect(lab.at('lessons-done')).toHaveText(/^1\D+17\D*$/);
+  lab.page.once('dialog', (dialog) => dialog.accept());
   await lab.page.getByRole('button', { name: WORDING.forgetLessons }).click();
   await expect(lab.at('lessons-done')).toHaveText(/^0 of/);
   await lab.open('/lessons/lost-update');

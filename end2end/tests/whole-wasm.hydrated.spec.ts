@@ -30,7 +30,7 @@ async function buildSite(folder: string): Promise<string> {
   writeFileSync(wasm, unsplittableWasm());
   for (const build of ['the first build', 'the cached build']) {
     const flags = ['--fast', '--wasm', wasm, '--site', site];
-    const { stderr } = await promisify(execFile)(join(PROGRAMS, 'builder'), flags, { cwd: new URL('../..', import.meta.url) });
+    const { stderr } = await promisify(execFile)(join(PROGRAMS, 'site-builder'), flags, { cwd: new URL('../..', import.meta.url) });
     expect(stderr, build).toContain('served whole');
   }
   expect(readdirSync(join(site, 'pkg')).filter((name) => name.endsWith('.wasm'))).toHaveLength(1);

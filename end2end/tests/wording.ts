@@ -74,7 +74,7 @@ export const WORDING = {
   carriedOut: /^Completed/,
   p95: /p95 latency/,
   runAll: 'Run all with this seed',
-  compareLink: 'Compare strategies side by side',
+  compareLink: 'Compare strategies',
   outboxAlwaysHolds: /^Outbox \+ inbox: holds at all \d+ points$/,
   triedWithSqlite: 'Tested with SQLite (embedded)',
   // Lessons, challenges and votes
