@@ -151,13 +151,20 @@ test('PageDown on the desk walks the workshop, whose stops are slides', async ({
 test('without a class, the keys of the projector run the talk', async ({ page }) => {
   test.setTimeout(300_000);
   const server = await Server.start(['--no-temporary-postgres', '--playlist', 'short']);
+  // The presses end when the page asks for another stop. One more press while that stop loads would skip it.
   const pressUntil = async (key: string, stop: number): Promise<void> => {
     const press = async (): Promise<void> => {
       await page.keyboard.press(key);
-      await expect(page.getByTestId('talk-position')).toContainText(`Stop ${stop} `, { timeout: 700 });
+      await expect.poll(() => moves, { timeout: 700 }).toBeGreaterThan(movesBefore);
     };
+    const movesBefore = moves;
     await expect(press).toPass({ intervals: [0], timeout: 60_000 });
+    await expect(page.getByTestId('talk-position')).toContainText(`Stop ${stop} `);
   };
+  let moves = 0;
+  page.on('request', (request) => {
+    if (/\/talk\/(next|back)\?/.test(request.url())) moves += 1;
+  });
   try {
     await page.goto(`${server.url}/talk`);
     for (const index of stopsOf('short').keys()) await pressUntil('PageDown', index + 1);
