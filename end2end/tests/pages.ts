@@ -54,7 +54,11 @@ export const PAGES: Stop[] = [
   { name: 'the workbench before a run', go: (lab) => lab.open('/labs/concurrency?strategy=optimistic') },
   {
     name: 'the workbench with a wrong address',
-    go: (lab) => lab.open('/labs/concurrency?buyers=900&colour=red&seed=none'),
+    go: async (lab) => {
+      await lab.open('/labs/concurrency?buyers=900&colour=red&seed=none');
+      // The errors make the form scroll. Only at its end does the sticky bar of Run cover no control.
+      await lab.page.locator('.controls').evaluate((form) => form.scrollTo(0, form.scrollHeight));
+    },
   },
   {
     name: 'the workbench after a broken run',

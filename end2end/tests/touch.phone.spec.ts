@@ -75,6 +75,8 @@ test('what is tapped stays under the finger, though its SQL comes to stand at th
   await lab.open(CLASSIC_ADDRESS);
   await lab.another(() => lab.at('run').tap());
   await lab.at('section-checks').tap();
+  // A moment after a tab opens, the page scrolls the tabs to the top.
+  await expect.poll(async () => (await lab.at('section-checks').boundingBox())!.y).toBeLessThan(100);
   const proof = lab.judgement('no-oversell').getByTestId('evidence').getByRole('button').first();
   await proof.tap({ trial: true });
   await proof.evaluate((element) => element.scrollIntoView({ block: 'center' }));
