@@ -55,13 +55,15 @@ impl Run<'_> {
         self.workers.begin_job(&mut self.state, actor, round, cause);
     }
 
-    pub(super) async fn poll(&mut self, actor: ActorId, round: RoundId) -> Result<(), Failure> {
+    pub(super) async fn poll(&mut self, actor: ActorId, round: RoundId) -> Result<(), Halt> {
         let since = Instant::now();
         if let Some((channel, answer)) = self.workers.await_poll(&mut self.state, actor, round).await? {
             Delay::Poll.note(&mut self.state, actor, since);
             self.begin_job(actor, Some(round), answer);
             self.state.testbed.gate().unpark(channel, actor);
             self.start(actor, channel).await;
+        } else if !self.state.record.is_aborted() {
+            self.waiter.check_for_surprise(&mut self.state)?;
         }
         Ok(())
     }

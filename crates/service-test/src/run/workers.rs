@@ -335,7 +335,11 @@ impl Workers {
                 }
             }
         }
-        state.stall(actor, Stall::NoPoll { poll: state.round(round).text.clone(), waited: limit });
+        // On a busy machine, a job may only have seemed to end. Its next operation is then held as a surprise,
+        // and that is why the worker does not poll.
+        if state.router().surprise.is_none() || state.record.is_aborted() {
+            state.stall(actor, Stall::NoPoll { poll: state.round(round).text.clone(), waited: limit });
+        }
         Ok(None)
     }
 

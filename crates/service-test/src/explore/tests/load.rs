@@ -4,6 +4,7 @@ use sql_check::Verdict;
 
 use super::Case;
 use super::systems::{backoff, counter, heartbeats, leader, leased, undo_window};
+use crate::report::doubt::Reason;
 use crate::step::hash;
 
 /// The number of random seeds to test, which is higher in the full test tier.
@@ -25,6 +26,12 @@ fn generate(seed: u64, is_fixed: bool) -> Case {
         _ => leader(is_fixed),
     };
     case.under_load(seed)
+}
+
+/// With this seed, the leader is delayed for so long in the middle of a job that the job seems to have ended.
+#[test]
+fn a_job_that_only_seemed_to_end_is_no_error_of_its_worker() {
+    assert_eq!(generate(862, true).undecided(), Reason::SlowTimer { statement: "POST /events".into() });
 }
 
 #[test]
