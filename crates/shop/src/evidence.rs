@@ -163,8 +163,15 @@ impl EvidenceLog {
         evidence(kind, text, vec![missing], vec![order], entries)
     }
 
-    pub(crate) fn of_stale_view(&self, order: u64, shown: u64, handled: u64, text: String) -> Evidence {
-        let is_race = is_race_of_consumers(&self.deliveries(order, &[shown, handled]));
+    pub(crate) fn of_stale_view(
+        &self,
+        order: u64,
+        shown: u64,
+        handled: u64,
+        has_new_partition: bool,
+        text: String,
+    ) -> Evidence {
+        let is_race = is_race_of_consumers(&self.deliveries(order, &[shown, handled]), has_new_partition);
         // The order's other event may have written the view before these two, or between them.
         let entries = self.deliveries(order, &Vec::from_iter(1..=handled));
         let mut protections = vec![Protection::Ordering];
@@ -196,7 +203,10 @@ pub(crate) fn excerpt(kind: AnomalyKind, all: &[Entry], own_order: u64) -> Excer
         }
         AnomalyKind::LostEvents => log.of_lost_events(own_order, &[LAST_VERSION], text),
         AnomalyKind::DoubleShipments => log.of_double_shipment(own_order, LAST_VERSION, text),
-        AnomalyKind::StaleViews => log.of_stale_view(own_order, 1, LAST_VERSION, text),
+        AnomalyKind::StaleViews => {
+            let entries = log.deliveries(own_order, &Vec::from_iter(1..=LAST_VERSION));
+            evidence(kind, text, Vec::new(), vec![own_order], entries)
+        }
         AnomalyKind::StrandedUnits | AnomalyKind::DoubleCompensations => {
             log.of_cancellation(kind, kind.protection(), own_order, text)
         }
@@ -226,10 +236,12 @@ pub(crate) fn blame_timeout(evidence: Evidence, resent_after_ms: Option<u32>) ->
     Evidence { text, setting: Some(Setting::ClientTimeoutMs), ..evidence }
 }
 
-/// Whether two events were published once each, in order and to one partition,
-/// and went to different consumers without a delay in the network.
-/// Only then would partitioning have kept their order.
-pub(crate) fn is_race_of_consumers(entries: &[Entry]) -> bool {
+/// Whether two events were published once each and in order, and went to different consumers without a delay in the
+/// network. Only then would partitioning have kept their order.
+///
+/// On Kafka, events without a key take different partitions. So do events with one key if a partition was added between
+/// them, and partitioning is no fix for that.
+fn is_race_of_consumers(entries: &[Entry], has_new_partition: bool) -> bool {
     let (mut published, mut consumers) = (Vec::new(), Vec::new());
     for entry in entries {
         match &entry.event {
@@ -243,7 +255,8 @@ pub(crate) fn is_race_of_consumers(entries: &[Entry]) -> bool {
     else {
         return false;
     };
-    first < second && partition == next_partition && one != other
+    let may_be_repartitioned = has_new_partition && partition != next_partition;
+    first < second && one != other && !may_be_repartitioned
 }
 
 /// Renumbers the entries and their steps, and starts their clock at 0, so that they read as a run of their own.

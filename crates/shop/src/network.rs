@@ -174,6 +174,11 @@ impl ShopNetwork {
         self.is_cut.load(Ordering::SeqCst) || self.topic.check_connected().is_err()
     }
 
+    /// Whether a partition has been added since the shop started.
+    pub(crate) fn has_new_partition(&self) -> bool {
+        self.partitions.load(Ordering::SeqCst) > PARTITIONS
+    }
+
     /// Tells the publishers how many partitions the topic has.
     pub(crate) fn set_partitions(&self, partitions: u64) {
         self.partitions.store(partitions, Ordering::SeqCst);

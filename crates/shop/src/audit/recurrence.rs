@@ -3,8 +3,6 @@
 use model::journal::event::Event;
 use model::shop::{Action, AnomalyKind, Evidence, Link, Protection, Setting, Trigger};
 
-use crate::evidence::is_race_of_consumers;
-
 /// Adds the trigger to the evidence, if one can repeat its cause. `struck_by` is the newest trigger that has its orders.
 pub(super) fn add(evidence: Evidence, struck_by: Option<Action>) -> Evidence {
     if evidence.setting == Some(Setting::InboxKeepsS) {
@@ -34,7 +32,9 @@ fn trigger(evidence: &Evidence, struck_by: Option<Action>) -> Option<Action> {
         (AnomalyKind::DuplicateOrders, _) => Action::LoseResponse {},
         (AnomalyKind::LostEvents, _) => Action::Cut { target: Link::Broker },
         (AnomalyKind::DoubleShipments, _) => Action::Duplicate {},
-        (AnomalyKind::StaleViews, _) if is_race_of_consumers(&evidence.entries) => Action::SlowConsumer {},
+        (AnomalyKind::StaleViews, _) if evidence.protections.contains(&Protection::Routing) => {
+            Action::SlowConsumer {}
+        }
         (AnomalyKind::StaleViews, _) => Action::Reorder {},
         // No trigger loses the event "cancelled".
         (AnomalyKind::StrandedUnits, _) if evidence.protections == [Protection::Publishing] => return None,

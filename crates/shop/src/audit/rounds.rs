@@ -292,7 +292,10 @@ impl Rounds<'_> {
         if found.is_stale && !before.is_stale {
             let text =
                 format!("The view of order {id} went back from {} to {}.", status(handled), status(shown));
-            self.announce(AnomalyKind::StaleViews, |trails| trails.of_stale_view(id, shown, handled, text));
+            let has_new_partition = self.audit.network.has_new_partition();
+            self.announce(AnomalyKind::StaleViews, |trails| {
+                trails.of_stale_view(id, shown, handled, has_new_partition, text)
+            });
         }
         let product = row.text("product");
         if (found.is_stranded || found.surplus_compensations > 0)
