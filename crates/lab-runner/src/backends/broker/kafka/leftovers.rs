@@ -27,7 +27,7 @@ const SEARCH_EVERY: Duration = Duration::from_mins(10);
 /// Keeps deleting what other processes' dead shops have left.
 pub(super) async fn keep_removing(cluster: &Cluster, is_in_use: impl Fn(&str) -> bool) {
     let mut suspects = BTreeSet::new();
-    for search in 1_u64.. {
+    for search in 1..=u64::MAX {
         let others = shop_names(cluster).await.map(|mut names| {
             names.retain(|name| !is_in_use(name));
             names
