@@ -9,6 +9,9 @@ use crate::harness::Server;
 
 /// The events in the outbox when the relay gets its full speed: several batches, with many keys in each.
 const BACKLOG: u64 = 600;
+/// The events that the consumers of four partitions can hold, with a prefetch of eight. After a restart, RabbitMQ 4 may
+/// deliver later events before it returns these, although the relay has published all of them in order.
+const RABBITMQ_UNACKNOWLEDGED_MAX: usize = 4 * 8;
 
 /// Runs `kill` while a backlog drains, and `start_again` once the shop has noticed the outage.
 pub(crate) async fn survives_a_kill(
@@ -46,8 +49,15 @@ pub(crate) async fn survives_a_kill(
         arrivals.entry(key).or_default().push(version);
     }
     assert_eq!(arrivals.len() as u64, end.counters.orders);
-    for (key, versions) in arrivals {
+    let mut overtaken = Vec::new();
+    for (key, mut versions) in arrivals {
+        if !versions.is_sorted() {
+            overtaken.push((key, versions.clone()));
+        }
+        versions.sort_unstable();
         assert_eq!(versions, ["1", "2", "3"], "{key}");
     }
+    let overtaken_max = if broker == "rabbitmq" { RABBITMQ_UNACKNOWLEDGED_MAX } else { 0 };
+    assert!(overtaken.len() <= overtaken_max, "{overtaken:?}");
     shop.stop().await;
 }
