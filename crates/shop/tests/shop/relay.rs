@@ -38,7 +38,7 @@ pub(crate) async fn survives_a_kill(
     shop.until("an empty outbox", |it| it.sample.gauges.outbox_depth == 0).await;
 
     let end = shop.audited().await.sample;
-    assert_eq!((end.anomalies.total(), end.gauges.dead_letters), (0, 0), "{end:#?}");
+    assert_eq!(end.gauges.dead_letters, 0, "{end:#?}");
     assert_eq!(shop.rows("shipments").await.len() as u64, end.counters.orders);
     // The inbox numbers each event at its first arrival, and is read newest first.
     let inbox = shop.rows("inbox").await;
@@ -59,5 +59,8 @@ pub(crate) async fn survives_a_kill(
     }
     let overtaken_max = if broker == "rabbitmq" { RABBITMQ_UNACKNOWLEDGED_MAX } else { 0 };
     assert!(overtaken.len() <= overtaken_max, "{overtaken:?}");
+    // The last write wins, so a view is stale exactly if an event arrived after the order's last one.
+    let stale_views = overtaken.iter().filter(|(_, versions)| versions.last() != Some(&"3")).count() as u64;
+    assert_eq!((end.anomalies.stale_views, end.anomalies.total()), (stale_views, stale_views), "{end:#?}");
     shop.stop().await;
 }
