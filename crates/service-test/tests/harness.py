@@ -33,6 +33,7 @@ POSTGRES = os.environ["INTERLEAVE_TEST_POSTGRES"]
 # For a search of hundreds of runs, which a busy machine must not cut short.
 LONG_SEARCH = ("--max-time", "800")
 SHORT_GRACE = ("--grace", "2.2")
+FULL_GRACE = ("--grace", "60")
 # Only a test that has failed waits this long.
 PATIENCE_SECONDS = 900
 

@@ -2,7 +2,7 @@
 
 import signal
 
-from harness import BROKEN, UNDECIDED, Table, full_tier, python
+from harness import BROKEN, FULL_GRACE, UNDECIDED, Table, full_tier, python
 from queues import ADD_JOB, EACH_JOB_COUNTED, FINISH, JOBS, MARKS_FIRST, queued, relayed
 from scripted import (
     ADD,
@@ -52,7 +52,8 @@ class Grace(ScriptedCase):
             give_up,
         ]
         invariant = "select state = 'done' from job"
-        report = self.assert_holds(scripted(sql=sql, invariant=invariant, worker=[worker(job)], faults=["outage"]))
+        file = scripted(sql=sql, invariant=invariant, worker=[worker(job)], faults=["outage"])
+        report = self.assert_holds(file, *FULL_GRACE)
         self.assertIn("new work waited", report["caveats"][0])
 
     def test_after_is_sent_again_when_the_wait_ends(self) -> None:
