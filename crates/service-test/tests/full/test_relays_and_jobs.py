@@ -295,7 +295,8 @@ class BadWorkers(ScriptedCase):
 
     def test_worker_whose_jobs_queue_jobs_for_ever(self) -> None:
         breeds = worker(transaction(LOCK_JOB, say("one more"), ADD_JOB, MARK_DONE))
-        self.assert_named(UNDECIDED, breeds, "never came to rest", "one more")
+        # A fast machine reaches the limit on jobs. On a slow one, the test turns to sampling before that.
+        self.assert_named(UNDECIDED, breeds, "comes back for ever|never came to rest", "one more")
 
     def test_job_that_fails_for_ever_gives_its_error(self) -> None:
         failing = worker(transaction(LOCK_JOB, "select 1 / (%(id)s - 1)", MARK_DONE))

@@ -110,7 +110,7 @@ class Deadlocks(ScriptedCase):
             return [take_lock(first), inner, in_redis(f"DEL {first}"), ADD]
 
         file = lockers(patient("a", "b"), patient("b", "a"))
-        report = self.assert_holds(file | {"preemptions": 1}, "--grace", "600", *LONG_SEARCH)
+        report = self.assert_holds(file | {"preemptions": 1}, "--grace", "120", *LONG_SEARCH)
         self.assertIn("the timeout of that lock", " ".join(report["notes"]))
 
     def test_locker_that_backs_off_holds(self) -> None:
