@@ -43,7 +43,14 @@ impl Workshop {
     }
 
     pub(crate) async fn start(mut command: Command) -> Self {
-        let mut process = command.spawn().unwrap();
+        let mut process = command.stderr(Stdio::piped()).spawn().unwrap();
+        // Many tests provoke warnings. The test runner shows what `eprintln!` prints only if the test fails.
+        let mut warnings = BufReader::new(process.stderr.take().unwrap()).lines();
+        tokio::spawn(async move {
+            while let Ok(Some(warning)) = warnings.next_line().await {
+                eprintln!("{warning}");
+            }
+        });
         let (mut lines, mut printed) =
             (BufReader::new(process.stdout.take().unwrap()).lines(), String::new());
         while !printed.contains("The talk:") {
