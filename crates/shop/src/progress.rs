@@ -376,6 +376,11 @@ impl Progress {
         self.change_order(id, |order| order.parked = order.parked.saturating_add_signed(change));
     }
 
+    /// Whether the order has a dead letter or a held event.
+    pub(crate) fn is_parked(&self, id: u64) -> bool {
+        self.0.lock().orders.get(&id).is_some_and(|order| order.parked > 0)
+    }
+
     pub(crate) fn handled(&self, id: u64) -> u64 {
         self.0.lock().orders.get(&id).map_or(0, |order| order.handled.into())
     }

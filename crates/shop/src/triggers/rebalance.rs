@@ -29,7 +29,7 @@ pub(super) fn strike(turn: Turn, progress: Arc<Progress>) -> Strike {
     .taking_long()
 }
 
-/// Stalls a consumer until another has handled its event.
+/// Stalls a consumer until another has handled its event, or has given up on it.
 pub(crate) async fn stall(
     health: &Health,
     progress: &Progress,
@@ -43,7 +43,10 @@ pub(crate) async fn stall(
     let until = Instant::now() + TAKEOVER_WAIT_MAX;
     let takeover = async {
         let can_come = || Instant::now() < until && switches.traffic().consumers > 1;
-        while progress.handled(order) < LAST_VERSION && can_come() {
+        // In an outage of the carrier, the other consumer makes a dead letter of the event, and never handles it.
+        // This one then waits for the carrier, because it no longer has the right to reject the event.
+        let was_given_up = || progress.is_parked(order) && !health.is_carrier_down();
+        while progress.handled(order) < LAST_VERSION && !was_given_up() && can_come() {
             sleep(TAKEOVER_LOOK_EVERY).await;
         }
     };

@@ -270,6 +270,27 @@ pub(crate) async fn patient_retries_outlast_the_outage_and_keep_their_partition(
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_rebalance_ends_when_its_event_becomes_a_dead_letter() {
+    // On a busy machine, the outage can end before the other consumer gets the event.
+    for _attempt in 0..10 {
+        let (_server, shop) = open("embedded", json!({}), json!({})).await;
+        shop.trigger(json!({ "kind": "rebalance" })).await;
+        shop.trigger(json!({ "kind": "carrier-down" })).await;
+        shop.until("an outage", |it| it.down.carrier).await;
+        shop.until("the end of the outage", |it| !it.down.carrier).await;
+        // Without a reason to end, the stall lasts a minute.
+        let end = tokio::time::timeout(Duration::from_secs(30), shop.idle()).await.expect("the stall ends");
+        shop.stop().await;
+        // One is the dead letter of the outage's own order.
+        if end.sample.gauges.dead_letters == 2 {
+            assert_eq!((end.down.stalled.len(), end.sample.anomalies.total()), (0, 0));
+            return;
+        }
+    }
+    panic!("the rebalanced event never met the outage");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_held_event_that_the_carrier_refuses_is_not_lost() {
     let (_server, shop) = open("embedded", json!({}), json!({})).await;
     shop.trigger(json!({ "kind": "hold" })).await;
