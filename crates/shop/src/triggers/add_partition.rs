@@ -8,9 +8,16 @@ use tokio::time::{Instant, sleep};
 
 use super::press::Press;
 use super::{Strike, Turn};
-use crate::network::partition_of;
-use crate::schema::{LAST_VERSION, order_name};
-use crate::{Breakpoints, Health, Journal, Mark, Point, Progress, Request, ShopError, ShopNetwork, Wiring};
+use crate::faults::breakpoints::{Breakpoints, Point};
+use crate::faults::network::{ShopNetwork, partition_of};
+use crate::faults::wiring::Wiring;
+use crate::observe::observer::Journal;
+use crate::services::orders::Request;
+use crate::state::error::ShopError;
+use crate::state::health::Health;
+use crate::state::marks::Mark;
+use crate::state::progress::Progress;
+use crate::state::schema::{LAST_VERSION, order_name};
 
 /// How long the trigger waits for an event to be published, or to be handled.
 const EVENT_WAIT_MAX: Duration = Duration::from_secs(30);

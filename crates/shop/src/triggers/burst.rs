@@ -8,9 +8,12 @@ use model::shop::{Action, BURST_CLIENTS, BURST_CLIENTS_DEFAULT, Stock};
 
 use super::press::Press;
 use super::{Strike, misrouted};
-use crate::orders::placement::Overlap;
-use crate::validation::within;
-use crate::{Inventory, Journal, Request, ShopError};
+use crate::observe::observer::Journal;
+use crate::services::orders::Request;
+use crate::services::placement::Overlap;
+use crate::state::error::ShopError;
+use crate::state::products::Inventory;
+use crate::state::validation::within;
 
 /// A burst's wait between read and write is at least this, so that its overlap shows in the evidence.
 const BURST_PAYMENT_CHECK_MIN: Duration = Duration::from_millis(20);

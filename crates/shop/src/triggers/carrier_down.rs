@@ -6,7 +6,9 @@ use std::time::Duration;
 use model::shop::CARRIER_DOWN_S;
 
 use super::Strike;
-use crate::{Health, ShopError, ShopNetwork};
+use crate::faults::network::ShopNetwork;
+use crate::state::error::ShopError;
+use crate::state::health::Health;
 
 pub(super) fn strike(network: &ShopNetwork, health: Arc<Health>) -> Result<Strike, ShopError> {
     network.check_room_for_dead_letters()?;

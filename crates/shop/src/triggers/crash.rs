@@ -3,7 +3,7 @@
 use model::shop::Process;
 
 use super::Strike;
-use crate::TargetedFault;
+use crate::state::progress::TargetedFault;
 
 pub(crate) fn strike(target: Process) -> Strike {
     let fault = match target {

@@ -5,9 +5,10 @@ use std::time::Duration;
 use model::shop::{AnomalyKind, TableRow, order_of_row};
 use model::spec::names::ORDERS;
 
-use crate::audit::Reopened;
-use crate::reader::Reader;
-use crate::{Audit, ORDERS_KEPT, ShopError};
+use crate::observe::audit::{Audit, Reopened};
+use crate::observe::reader::Reader;
+use crate::state::error::ShopError;
+use crate::state::limits::ORDERS_KEPT;
 
 /// An order whose events are on their way gets this long to settle.
 pub(crate) const SETTLE_WAIT_MAX: Duration = Duration::from_secs(2);

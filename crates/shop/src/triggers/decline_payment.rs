@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use super::Strike;
-use crate::{Inventory, Request, Results, TargetedFault};
+use crate::observe::results::Results;
+use crate::services::orders::Request;
+use crate::state::products::Inventory;
+use crate::state::progress::TargetedFault;
 
 pub(crate) fn strike(inventory: Arc<Inventory>, results: Arc<Results>) -> Strike {
     Strike::new("Payment declined: an order is cancelled", |press| async move {

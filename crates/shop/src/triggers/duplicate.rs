@@ -1,7 +1,7 @@
 //! Has the network deliver an order's last event twice.
 
 use super::Strike;
-use crate::TargetedFault;
+use crate::state::progress::TargetedFault;
 
 pub(crate) fn strike() -> Strike {
     Strike::aiming("Duplicate: an event is delivered twice", TargetedFault::Duplicate)

@@ -7,9 +7,14 @@ use futures::future::join_all;
 use model::shop::Action;
 use tokio::time::{sleep, timeout};
 
-use crate::{
-    Health, Journal, Messaging, OrderService, Progress, Results, ShopError, TargetedFault, Tasks, Wiring,
-};
+use super::held_orders::Messaging;
+use crate::faults::wiring::{Tasks, Wiring};
+use crate::observe::observer::Journal;
+use crate::observe::results::Results;
+use crate::services::orders::OrderService;
+use crate::state::error::ShopError;
+use crate::state::health::Health;
+use crate::state::progress::{Progress, TargetedFault};
 
 /// How long a hold's caller waits for the order's events. The hold then goes on without the caller.
 const ARRIVAL_WAIT_MAX: Duration = Duration::from_secs(5);

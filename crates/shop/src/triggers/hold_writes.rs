@@ -4,8 +4,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::Strike;
-use crate::race::Runner;
-use crate::{Inventory, ShopError, Wiring};
+use super::race::runner::Runner;
+use crate::faults::wiring::Wiring;
+use crate::state::error::ShopError;
+use crate::state::products::Inventory;
 
 pub(crate) fn strike(wiring: &Wiring, inventory: Arc<Inventory>) -> Result<Strike, ShopError> {
     let (mut runner, results) = (Runner::new(wiring)?, wiring.results.clone());

@@ -7,8 +7,9 @@ use futures::future::join_all;
 use model::shop::{HOT_KEY_ORDERS, WRITERS, writer_of};
 
 use super::{Strike, Turn};
-use crate::products::REGULAR;
-use crate::{Inventory, Journal, Request};
+use crate::observe::observer::Journal;
+use crate::services::orders::Request;
+use crate::state::products::{Inventory, REGULAR};
 
 const HOT_PRODUCT: &str = "camera";
 /// Each order takes its writer at least this long, so that the backlog can be seen.

@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use super::Strike;
-use crate::{Journal, Mark, OrderService, Request, ShopError};
+use crate::observe::observer::Journal;
+use crate::services::orders::{OrderService, Request};
+use crate::state::error::ShopError;
+use crate::state::marks::Mark;
 
 pub(super) fn strike(journal: Arc<Journal>) -> Strike {
     Strike::new("Response lost; the customer retries", |press| async move {

@@ -6,7 +6,13 @@ use model::shop::Link;
 
 use super::Strike;
 use super::press::Press;
-use crate::{Health, Inspector, Results, ShopError, ShopNetwork, TargetedFault, Wiring};
+use crate::faults::network::ShopNetwork;
+use crate::faults::wiring::Wiring;
+use crate::observe::results::Results;
+use crate::state::error::ShopError;
+use crate::state::health::Health;
+use crate::state::inspector::Inspector;
+use crate::state::progress::TargetedFault;
 
 pub(super) fn cut(link: Link, links: Links) -> Strike {
     let work = move |press| async move { links.cut(link, &press).await };

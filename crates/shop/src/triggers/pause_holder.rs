@@ -5,7 +5,11 @@ use std::sync::Arc;
 use tokio::sync::Notify;
 
 use super::Strike;
-use crate::{Breakpoints, Inventory, OrderService, Point, Progress, Request, ShopError};
+use crate::faults::breakpoints::{Breakpoints, Point};
+use crate::services::orders::{OrderService, Request};
+use crate::state::error::ShopError;
+use crate::state::products::Inventory;
+use crate::state::progress::Progress;
 
 pub(crate) fn strike(
     inventory: Arc<Inventory>,

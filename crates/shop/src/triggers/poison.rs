@@ -3,8 +3,10 @@
 use model::shop::Ordering;
 
 use super::Strike;
-use crate::schema::LAST_VERSION;
-use crate::{ShopError, ShopNetwork, TargetedFault};
+use crate::faults::network::ShopNetwork;
+use crate::state::error::ShopError;
+use crate::state::progress::TargetedFault;
+use crate::state::schema::LAST_VERSION;
 
 pub(crate) fn strike(network: &ShopNetwork) -> Result<Strike, ShopError> {
     network.check_room_for_dead_letters()?;

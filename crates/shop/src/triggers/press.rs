@@ -6,8 +6,14 @@ use model::shop::{Action, Engines, Protections};
 use tokio::time::sleep;
 
 use super::check_settings;
-use crate::workers::RECONNECT_EVERY;
-use crate::{Audit, OrderService, Request, Results, ShopError, Switches, TargetedFault, Wiring};
+use crate::faults::wiring::Wiring;
+use crate::observe::audit::Audit;
+use crate::observe::results::Results;
+use crate::services::connections::RECONNECT_EVERY;
+use crate::services::orders::{OrderService, Request};
+use crate::state::error::ShopError;
+use crate::state::progress::TargetedFault;
+use crate::state::switches::Switches;
 
 /// One use of a trigger.
 pub(super) struct Press {

@@ -8,10 +8,17 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::press::Press;
 use super::{Strike, Turn, misrouted};
-use crate::reader::{Reader, select_view};
-use crate::{
-    Breakpoints, Health, Journal, Mark, Point, Progress, Request, Results, ShopError, ShopNetwork, Wiring,
-};
+use crate::faults::breakpoints::{Breakpoints, Point};
+use crate::faults::network::ShopNetwork;
+use crate::faults::wiring::Wiring;
+use crate::observe::observer::Journal;
+use crate::observe::reader::{Reader, select_view};
+use crate::observe::results::Results;
+use crate::services::orders::Request;
+use crate::state::error::ShopError;
+use crate::state::health::Health;
+use crate::state::marks::Mark;
+use crate::state::progress::Progress;
 
 const PLACED: u64 = 1;
 /// The simulated lag: the consumer goes on this long after a waiting read has begun.

@@ -6,9 +6,11 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
 use super::{Strike, Turn};
-use crate::schema::LAST_VERSION;
-use crate::workers::RECONNECT_EVERY;
-use crate::{Health, Progress, Switches, TargetedFault};
+use crate::services::connections::RECONNECT_EVERY;
+use crate::state::health::Health;
+use crate::state::progress::{Progress, TargetedFault};
+use crate::state::schema::LAST_VERSION;
+use crate::state::switches::Switches;
 use lab_runner::context::ActorContext;
 
 /// A consumer that stalls for a rebalance goes on after this, even if no other has handled its event.

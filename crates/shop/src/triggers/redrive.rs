@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use super::held_orders::Messaging;
 use super::{Strike, Turn};
-use crate::{Messaging, ShopError};
+use crate::state::error::ShopError;
 
 pub(crate) fn strike(turn: Turn, messaging: Arc<Messaging>) -> Strike {
     Strike::new("Redrive of the dead letters", |press| async move {

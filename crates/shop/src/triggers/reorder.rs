@@ -1,7 +1,7 @@
 //! Has the network delay an order's second event until the third has been handled.
 
 use super::Strike;
-use crate::TargetedFault;
+use crate::state::progress::TargetedFault;
 
 pub(crate) fn strike() -> Strike {
     Strike::aiming("Reorder: shipped overtakes paid", TargetedFault::Reorder)

@@ -8,12 +8,20 @@ use model::journal::event::{Record, Value};
 use model::shop::{Action, AnomalyKind, Protection, Query, Repair, RepairSql, Rows, TableRow};
 use tokio::time::timeout;
 
-use super::damage::{self, Damage, orders_of};
-use super::{Strike, Turn, misrouted};
-use crate::reader::Reader;
-use crate::schema::{count, order_of, query};
-use crate::tables::unavailable;
-use crate::{Audit, Feed, Inspector, Messaging, Products, Progress, Results, ShopError, Switches, Wiring};
+use super::damage::{Damage, orders_of};
+use super::held_orders::Messaging;
+use super::{Strike, Turn, damage, misrouted};
+use crate::faults::wiring::Wiring;
+use crate::observe::audit::Audit;
+use crate::observe::reader::Reader;
+use crate::observe::results::Results;
+use crate::state::error::ShopError;
+use crate::state::feed::Feed;
+use crate::state::inspector::{Inspector, unavailable};
+use crate::state::products::Products;
+use crate::state::progress::Progress;
+use crate::state::schema::{count, order_of, query};
+use crate::state::switches::Switches;
 
 /// The most orders in one transaction, so that other writers do not wait long.
 const BATCH_MAX: usize = 100;

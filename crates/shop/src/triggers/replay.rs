@@ -5,16 +5,24 @@ use std::sync::Arc;
 use model::shop::{Action, AnomalyKind, Ordering, REPLAY_ORDERS_MAX, ReplayTarget};
 use model::spec::names::{SENT, WAITS};
 
-use super::damage::{self, Damage, SETTLE_WAIT_MAX, orders_of};
-use super::{Strike, Turn, misrouted};
-use crate::audit::Reopened;
-use crate::orders::event;
-use crate::protections::version_check;
-use crate::reader::Reader;
-use crate::schema::{LAST_VERSION, count, event_id, order_of, query, text};
-use crate::tables::unavailable;
-use crate::validation::invalid;
-use crate::{Audit, Feed, Health, Inspector, Journal, Mark, Messaging, Progress, Results, ShopError, Wiring};
+use super::damage::{Damage, SETTLE_WAIT_MAX, orders_of};
+use super::held_orders::Messaging;
+use super::{Strike, Turn, damage, misrouted};
+use crate::faults::wiring::Wiring;
+use crate::observe::audit::{Audit, Reopened};
+use crate::observe::observer::Journal;
+use crate::observe::reader::Reader;
+use crate::observe::results::Results;
+use crate::services::orders::event;
+use crate::services::protections::version_check;
+use crate::state::error::ShopError;
+use crate::state::feed::Feed;
+use crate::state::health::Health;
+use crate::state::inspector::{Inspector, unavailable};
+use crate::state::marks::Mark;
+use crate::state::progress::Progress;
+use crate::state::schema::{LAST_VERSION, count, event_id, order_of, query, text};
+use crate::state::validation::invalid;
 use lab_runner::backends::store::Custom;
 
 pub(crate) async fn strike(action: Action, turn: Turn, replayer: Replayer) -> Result<Strike, ShopError> {

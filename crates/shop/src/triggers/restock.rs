@@ -5,8 +5,9 @@ use std::sync::Arc;
 use model::shop::{Action, RESTOCK_AMOUNT};
 
 use super::{Strike, misrouted};
-use crate::validation::within;
-use crate::{Inventory, Products, ShopError};
+use crate::state::error::ShopError;
+use crate::state::products::{Inventory, Products};
+use crate::state::validation::within;
 
 const RESTOCK_DEFAULT: u64 = 100;
 

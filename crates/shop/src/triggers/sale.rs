@@ -5,8 +5,10 @@ use std::sync::Arc;
 use model::shop::{Action, COUNTDOWN_S, SALE_PAYMENT_CHECK_MS_DEFAULT, Setting, TICKETS};
 
 use super::{Strike, misrouted};
-use crate::validation::within;
-use crate::{Inventory, Products, Results, ShopError};
+use crate::observe::results::Results;
+use crate::state::error::ShopError;
+use crate::state::products::{Inventory, Products};
+use crate::state::validation::within;
 
 const TICKETS_DEFAULT: u64 = 5;
 const COUNTDOWN_S_DEFAULT: u64 = 3;

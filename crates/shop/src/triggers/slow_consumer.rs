@@ -5,7 +5,8 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
 use super::{Strike, Turn};
-use crate::{Health, TargetedFault};
+use crate::state::health::Health;
+use crate::state::progress::TargetedFault;
 use lab_runner::context::ActorContext;
 
 /// How long a slow consumer stalls.

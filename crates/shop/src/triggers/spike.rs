@@ -6,7 +6,7 @@ use futures::future::join_all;
 use model::shop::SPIKE_CUSTOMERS;
 
 use super::Strike;
-use crate::customers::Customers;
+use crate::traffic::customers::Customers;
 
 pub(super) fn strike(customers: Arc<Customers>) -> Strike {
     Strike::new(format!("Spike: {SPIKE_CUSTOMERS} more customers at once"), |press| async move {

@@ -1,0 +1,146 @@
+//! Keeps a shop's current play of a scene. The latest request wins, and an earlier play can no longer report.
+
+mod player;
+
+use std::time::Duration;
+
+use model::shop::scenes::SceneSpec;
+use model::shop::{PlayState, ScenePlay};
+use parking_lot::Mutex;
+use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
+
+pub(crate) use self::player::SideRunner;
+use crate::host::shop::Shop;
+use crate::state::error::ShopError;
+
+/// The lease in a scene whose viewer waits for a lease to expire.
+pub(crate) const SCENE_LEASE_MS: u64 = 800;
+/// A play fails if its reset takes longer. New topics on a busy Kafka need the most time.
+const PREPARE_MAX: Duration = Duration::from_secs(45);
+
+/// The plays of one shop.
+#[derive(Default)]
+pub(crate) struct Plays {
+    /// The feed's lock may be held while this one is taken.
+    current: Mutex<Option<Current>>,
+    /// Locked while a play prepares the shop.
+    preparing: tokio::sync::Mutex<()>,
+}
+
+struct Current {
+    play: ScenePlay,
+    signals: Signals,
+    /// Whether the feed has not yet sent the latest change.
+    is_unsent: bool,
+}
+
+#[derive(Clone, Default)]
+struct Signals {
+    /// The play was replaced or interrupted.
+    cancelled: CancellationToken,
+    /// The play no longer resets or switches the shop.
+    prepared: CancellationToken,
+}
+
+impl Plays {
+    pub(crate) fn current(&self) -> Option<ScenePlay> {
+        self.current.lock().as_ref().map(|current| current.play.clone())
+    }
+
+    /// The current play, if it has changed since the last call.
+    pub(crate) fn take_unsent(&self) -> Option<ScenePlay> {
+        let mut current = self.current.lock();
+        let current = current.as_mut()?;
+        std::mem::take(&mut current.is_unsent).then(|| current.play.clone())
+    }
+
+    /// Replaces the current play with one of this side, which must exist, and runs it in the background.
+    pub(crate) fn start(
+        &self,
+        shop: Shop,
+        scene: &'static SceneSpec,
+        side: usize,
+        state: PlayState,
+    ) -> ScenePlay {
+        let mut current = self.current.lock();
+        let earlier = current.take().inspect(|earlier| earlier.signals.cancelled.cancel());
+        let number = earlier.map_or(0, |earlier| earlier.play.number) + 1;
+        let (play, signals) = (ScenePlay::new(number, scene.name, side, state), Signals::default());
+        *current = Some(Current { play: play.clone(), signals: signals.clone(), is_unsent: true });
+        tokio::spawn(run(shop, scene, play.clone(), signals));
+        play
+    }
+
+    /// Fails a play in progress, because a caller is about to change its shop. Returns once the shop is prepared.
+    pub(crate) async fn interrupt(&self, change: &str) {
+        let prepared = {
+            let mut current = self.current.lock();
+            let Some(Current { play, signals, is_unsent }) = current.as_mut() else { return };
+            if play.state == PlayState::Playing {
+                signals.cancelled.cancel();
+                fail(play, format!("The scene was interrupted by {change} from outside. Play it again."));
+                *is_unsent = true;
+            }
+            signals.prepared.clone()
+        };
+        prepared.cancelled().await;
+    }
+
+    /// Stores the progress of a play, unless it was cancelled. Returns whether anything has changed.
+    fn report(&self, play: &ScenePlay, signals: &Signals) -> bool {
+        match self.current.lock().as_mut() {
+            Some(current) if !signals.cancelled.is_cancelled() && current.play != *play => {
+                (current.play, current.is_unsent) = (play.clone(), true);
+                true
+            }
+            _ => false,
+        }
+    }
+}
+
+fn fail(play: &mut ScenePlay, reason: String) {
+    (play.state, play.error) = (PlayState::Failed, Some(reason));
+}
+
+/// Prepares the shop for a play, and plays it if that was asked for.
+async fn run(shop: Shop, scene: &SceneSpec, mut play: ScenePlay, signals: Signals) {
+    let side = &scene.sides[play.side];
+    let report = |play: &ScenePlay| {
+        if shop.plays().report(play, &signals) {
+            shop.feed().wake();
+        }
+    };
+    let mut preparing = Box::pin(async {
+        let _prepared = signals.prepared.drop_guard_ref();
+        let turn = signals.cancelled.run_until_cancelled(shop.plays().preparing.lock()).await;
+        let _turn = turn.filter(|_| !signals.cancelled.is_cancelled())?;
+        Some(shop.prepare(side).await)
+    });
+    let Ok(prepared) = timeout(PREPARE_MAX, &mut preparing).await else {
+        let seconds = PREPARE_MAX.as_secs();
+        fail(&mut play, format!("The shop was not reset within {seconds} s. An engine may be down."));
+        report(&play);
+        // A reset is never cancelled, because half of one would leave no shop.
+        return drop(preparing.await);
+    };
+    let Some(parts) = prepared else { return };
+    let playing = async {
+        let parts = parts?;
+        if play.state == PlayState::Playing {
+            let mut player = SideRunner::new(parts, |results, traces| {
+                (play.results, play.traces) = (results.to_vec(), traces.to_vec());
+                play.traces.retain(|trace| !trace.steps.is_empty());
+                report(&play);
+            });
+            player.play(side).await?;
+            play.code = Some(player.conclude(scene, side).await?);
+            play.state = PlayState::Ended;
+        }
+        Ok::<_, ShopError>(())
+    };
+    if let Some(Err(error)) = signals.cancelled.run_until_cancelled(playing).await {
+        fail(&mut play, error.to_string());
+    }
+    report(&play);
+}

@@ -1,0 +1,189 @@
+//! Writes a shop's journal, and reads it into the counters, flow, traces and evidence that the feed shows.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::journal::event::{Entry, Event, RowRef, Sql, Text};
+use model::shop::{Action, Counters, Latency, NoticeKind};
+use parking_lot::{Mutex, MutexGuard};
+use tokio::sync::{mpsc, watch};
+use tokio::time::sleep;
+
+use crate::observe::evidence::EvidenceLog;
+use crate::observe::flow::{Flow, counted_step};
+use crate::observe::meter::{Meter, NoticeDraft};
+use crate::observe::results::Results;
+use crate::observe::tally::Tally;
+use crate::observe::timings::Timings;
+use crate::observe::tracer::Tracer;
+use crate::services::orders::actor;
+use crate::state::feed::Feed;
+use crate::state::marks::Mark;
+use crate::state::schema::order_name;
+use lab_runner::journal::recorder::{Draft, QUEUE_MAX, Recorder};
+
+/// Entries are read in batches this far apart: waking for each would cost more than reading it.
+const READ_EVERY: Duration = Duration::from_millis(2);
+
+/// One shop's journal. Entries are dropped once they have been read.
+pub(crate) struct Journal {
+    recorder: Recorder,
+    meter: Mutex<Meter>,
+    timings: Mutex<Timings>,
+    /// `None` unless the shop is a comparison's.
+    tally: Mutex<Option<Tally>>,
+    flow: Mutex<Flow>,
+    tracer: Mutex<Tracer>,
+    evidence: Mutex<EvidenceLog>,
+    /// The last entry that the meter, the tracer and the evidence log have seen.
+    last_read: watch::Sender<u64>,
+    results: Arc<Results>,
+    feed: Arc<Feed>,
+}
+
+impl Journal {
+    pub(crate) fn new(recorder: Recorder, results: Arc<Results>, feed: Arc<Feed>) -> Self {
+        let (meter, timings, tally, tracer, evidence, last_read) = Default::default();
+        let flow = Mutex::new(Flow::new(feed.clone(), recorder.elapsed_us()));
+        Self { recorder, meter, timings, tally, flow, tracer, evidence, last_read, results, feed }
+    }
+
+    /// The time on the journal's clock.
+    pub(crate) fn now_us(&self) -> u64 {
+        self.recorder.elapsed_us()
+    }
+
+    /// Records an event of an order's request that needs no connection.
+    pub(crate) async fn note(&self, order: u64, began_us: Option<u64>, event: Event) {
+        self.write(order, Draft { began_us, ..Draft::of_run(0, event) }).await;
+    }
+
+    /// Records the start of a request, with its replica if there are several.
+    pub(crate) async fn begin_request(&self, order: u64, row: RowRef, replica: Option<u8>) {
+        let raw = replica.map(|replica| Mark::Routed { replica }.draft().raw).unwrap_or_default();
+        let began = Event::OperationBegan { row, quantity: 1, to: None };
+        self.write(order, Draft { raw, ..Draft::of_run(0, began) }).await;
+    }
+
+    pub(crate) async fn mark(&self, order: u64, mark: Mark) {
+        self.write(order, mark.draft()).await;
+    }
+
+    /// Records a statement about an order that runs outside the order service and the consumers.
+    pub(crate) async fn mark_statement(&self, order: u64, mark: Mark, sql: Sql) {
+        let (actor, operation) = (Some("client".into()), Some(order_name(order)));
+        // The write fails only when the shop stops.
+        let _ = self.recorder.write(Draft { actor, operation, sql: vec![sql], ..mark.draft() }).await;
+    }
+
+    async fn write(&self, order: u64, draft: Draft) {
+        let (actor, operation) = (Some(actor(order)), Some(order_name(order)));
+        // The write fails only when the shop stops.
+        let _ = self.recorder.write(Draft { actor, operation, ..draft }).await;
+    }
+
+    /// Records a consumer's step that needs no connection.
+    pub(crate) async fn mark_event(&self, consumer: Text, event: Text, mark: Mark) {
+        // The write fails only when the shop stops.
+        let _ = self
+            .recorder
+            .write(Draft { actor: Some(consumer), operation: Some(event), ..mark.draft() })
+            .await;
+    }
+
+    /// Counts something that has no entry of its own.
+    pub(crate) fn count(&self, raise: impl FnOnce(&mut Counters)) {
+        raise(&mut self.meter.lock().counters);
+    }
+
+    /// Counts an order that was refused before it could write an entry.
+    pub(crate) fn count_refusal(&self) {
+        self.count(|counters| counters.refused += 1);
+        self.results.count_failure();
+    }
+
+    /// Announces a trigger, and starts its result and its traces. Returns the trigger's number.
+    pub(crate) fn begin_trigger(&self, action: &Action, announcement: String) -> u64 {
+        let number = self.feed.notice_with_id(NoticeKind::Trigger, action.kind(), announcement);
+        self.results.begin(number, action);
+        let mut tracer = self.tracer.lock();
+        tracer.begin(number, action, self.recorder.last_seq());
+        tracer.prune(|action| self.results.is_ongoing(action));
+        self.feed.wake();
+        number
+    }
+
+    pub(crate) fn counters(&self) -> Counters {
+        self.meter.lock().counters
+    }
+
+    pub(crate) fn latency(&self) -> Latency {
+        self.timings.lock().response(self.now_us())
+    }
+
+    pub(crate) fn handling(&self, relay_poll_ms: Option<u64>) -> Option<Latency> {
+        self.timings.lock().handling(self.now_us(), relay_poll_ms)
+    }
+
+    pub(crate) fn evidence(&self) -> MutexGuard<'_, EvidenceLog> {
+        self.evidence.lock()
+    }
+
+    pub(crate) fn tally(&self) -> MutexGuard<'_, Option<Tally>> {
+        self.tally.lock()
+    }
+
+    pub(crate) fn flow(&self) -> MutexGuard<'_, Flow> {
+        self.flow.lock()
+    }
+
+    /// The tracer, after it has learned of the orders that joined a trigger.
+    pub(crate) fn tracer(&self) -> MutexGuard<'_, Tracer> {
+        let mut tracer = self.tracer.lock();
+        for (action, order) in self.results.take_joined() {
+            tracer.follow(action, order, self.evidence().entries(order));
+        }
+        tracer
+    }
+
+    /// Waits until counters and evidence have every entry written so far.
+    pub(crate) async fn catch_up(&self) {
+        let written = self.recorder.last_seq();
+        let _ = self.last_read.subscribe().wait_for(|read| *read >= written).await.map(drop);
+    }
+
+    /// Adds entries to the counters, the timings and the flow, and returns the notices that they deserve.
+    fn measure(&self, entries: &[Entry]) -> Vec<NoticeDraft> {
+        let (mut flow, mut meter, mut timings) = (self.flow(), self.meter.lock(), self.timings.lock());
+        let (mut notices, mut tally) = (Vec::new(), self.tally());
+        for entry in entries {
+            let handling_us = timings.see(entry);
+            tally.iter_mut().for_each(|tally| tally.see(entry, handling_us));
+            let before = meter.counters;
+            notices.extend(meter.see(entry, |order| self.results.is_left_to_random_faults(order)));
+            flow.see(entry, counted_step(&before, &meter.counters));
+        }
+        notices
+    }
+
+    /// Reads the entries for as long as the shop runs.
+    pub(crate) async fn read(self: Arc<Self>, mut journal: mpsc::Receiver<Entry>) {
+        let mut entries = Vec::new();
+        while journal.recv_many(&mut entries, QUEUE_MAX).await > 0 {
+            let last = entries.last().map_or(0, |entry| entry.seq);
+            let notices = self.measure(&entries);
+            self.results.count(&entries);
+            {
+                let wants_background = self.feed.has_trace_watchers();
+                let mut tracer = self.tracer();
+                entries.iter().for_each(|entry| tracer.see(entry, wants_background));
+                // Under the tracer's lock, so that an order that joins a trigger finds each entry in exactly one of them.
+                let mut evidence = self.evidence();
+                entries.drain(..).for_each(|entry| evidence.see(entry));
+            }
+            notices.into_iter().for_each(|(kind, name, text)| self.feed.notice(kind, name, text));
+            self.last_read.send_replace(last);
+            sleep(READ_EVERY).await;
+        }
+    }
+}

@@ -1,0 +1,140 @@
+//! Reads the rows of a trigger's orders into its result, and declares it settled.
+
+use std::time::{Duration, Instant};
+
+use model::shop::{ActionResult, AnomalyKind, MarkedRows, RowFilter, TABLE_ROWS_MAX, TABLES, WrongRow};
+use model::spec::names::STOCK;
+
+use super::Results;
+use super::record::Record;
+use crate::observe::audit::{Audit, Level};
+use crate::observe::meter::Meter;
+use crate::observe::observer::Journal;
+use crate::state::error::ShopError;
+use crate::state::feed::Feed;
+use crate::state::progress::OrderState;
+
+/// A result has the rows of this many orders: all those of the largest burst.
+const ORDERS_READ_MAX: usize = 64;
+/// The rows of an outage or a sale are read this often while its orders have not settled.
+const ONGOING_READ_EVERY: Duration = Duration::from_millis(500);
+
+/// A result whose rows are to be read now.
+struct Due {
+    action: u64,
+    examples: Vec<u64>,
+    ticket: Option<String>,
+    shown_product: Option<String>,
+    /// The result's extent, if all orders were judged.
+    settled_as: Option<Extent>,
+}
+
+/// A result's number of orders, whether it is ongoing, and its number of resumptions.
+type Extent = (usize, bool, u64);
+
+impl Record {
+    fn extent(&self) -> Extent {
+        (self.orders.len(), self.result.ongoing, self.resumptions)
+    }
+
+    fn due(&self, counted_up_to: u64) -> Option<Due> {
+        let is_judged = |(id, state): (&u64, &OrderState)| match state {
+            OrderState::Placing | OrderState::InFlight => false,
+            OrderState::Refused => true,
+            // Until an order is counted, it is not known whether it repeats a request key.
+            OrderState::Parked | OrderState::Settled(_) => *id <= counted_up_to,
+        };
+        let is_settled = !self.is_running && self.orders.iter().all(is_judged);
+        let is_due = is_settled || self.result.ongoing && self.rows_read.elapsed() >= ONGOING_READ_EVERY;
+        (is_due && !self.result.settled).then(|| Due {
+            action: self.result.action,
+            examples: self.examples(ORDERS_READ_MAX),
+            ticket: self.ticket.clone(),
+            shown_product: self.shown_product.clone(),
+            settled_as: is_settled.then_some(self.extent()),
+        })
+    }
+}
+
+/// Stores a page in a result, oldest row first.
+fn store(result: &mut ActionResult, table: &str, marked: MarkedRows) {
+    let (mut rows, mut wrong) = (marked.page.rows, marked.wrong);
+    rows.reverse();
+    wrong.reverse();
+    wrong.iter_mut().for_each(|mark| mark.index = rows.len() - 1 - mark.index);
+    result.rows.insert(table.to_owned(), rows);
+    result.wrong.insert(table.to_owned(), wrong);
+}
+
+impl Results {
+    /// Completes the results whose orders the audit has judged, which must happen before those orders are pruned.
+    pub(crate) async fn complete(
+        &self,
+        audit: &Audit,
+        journal: &Journal,
+        feed: &Feed,
+        counted_up_to: u64,
+    ) -> Result<(), ShopError> {
+        let due = |record: &mut Record| {
+            record.follow(&self.progress);
+            record.due(counted_up_to)
+        };
+        let due: Vec<Due> = self.records.lock().iter_mut().filter_map(due).collect();
+        for Due { action, examples, ticket, shown_product, settled_as } in due {
+            if let Some(ticket) = &ticket {
+                self.record_stock(audit, action, Some(ticket), Some(Level::default())).await?;
+            }
+            if let Some(product) = &shown_product {
+                self.record_stock(audit, action, Some(product), None).await?;
+            }
+            let mut pages = Vec::new();
+            for table in TABLES {
+                if *table != STOCK {
+                    pages.push((*table, audit.pages().rows_of_orders(table, &examples).await?));
+                }
+            }
+            journal.catch_up().await;
+            self.change(action, |record| {
+                record.follow(&self.progress);
+                pages.into_iter().for_each(|(table, page)| store(&mut record.result, table, page));
+                record.rows_read = Instant::now();
+                record.result.settled = settled_as == Some(record.extent());
+                if !record.result.is_open() {
+                    record.meter = Meter::default();
+                }
+            });
+            feed.wake();
+        }
+        Ok(())
+    }
+
+    /// Stores the stock of one product, or of all, in a result. With the level from `before` the trigger, it also
+    /// stores the rise of the product's anomalies.
+    pub(crate) async fn record_stock(
+        &self,
+        audit: &Audit,
+        action: u64,
+        product: Option<&str>,
+        before: Option<Level>,
+    ) -> Result<(), ShopError> {
+        let filter = product.map(RowFilter::of_product).unwrap_or_default();
+        let mut page = audit.pages().page(STOCK, &filter, None, TABLE_ROWS_MAX).await?;
+        let mut rise = (0, 0);
+        if let Some((product, before)) = product.zip(before) {
+            let now = audit.stock_level(product).await?;
+            rise = (
+                now.lost_updates().saturating_sub(before.lost_updates()),
+                now.oversold().saturating_sub(before.oversold()),
+            );
+            // The audit may not have seen this level yet.
+            let is_wrong = now.lost_updates() > 0 && !page.page.rows.is_empty();
+            page.wrong =
+                Vec::from_iter(is_wrong.then_some(WrongRow { index: 0, kind: AnomalyKind::LostUpdates }));
+        }
+        self.change(action, |record| {
+            (record.result.anomalies.lost_updates, record.result.anomalies.oversold) = rise;
+            store(&mut record.result, STOCK, page);
+        });
+        Ok(())
+    }
+}

@@ -1,0 +1,97 @@
+//! Lists the shop's protections, one in each file. Partitioning by key is the broker's own.
+
+mod atomic_update;
+pub(crate) mod buffer;
+mod distributed_lock;
+pub(crate) mod idempotency_key;
+pub(crate) mod inbox;
+pub(crate) mod mutex;
+mod optimistic;
+mod row_lock;
+pub(crate) mod saga;
+mod single_writer;
+mod unfenced_lock;
+mod unprotected;
+pub(crate) mod version_check;
+
+use std::sync::Arc;
+
+use model::shop::Stock;
+use tokio::sync::OwnedMutexGuard;
+
+use crate::faults::wiring::Wiring;
+use crate::observe::observer::Journal;
+use crate::services::placement::{Attempt, Placement};
+use crate::state::health::Health;
+use crate::state::products::Product;
+use crate::state::switches::{Pinned, Switches};
+use lab_runner::context::Halt;
+
+/// Makes one attempt at an order, from its first read to its commit, as the `stock` switch says.
+pub(crate) async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {
+    match order.protections.stock {
+        Stock::Optimistic => optimistic::buy(order).await,
+        Stock::RowLock => row_lock::buy(order).await,
+        Stock::AtomicUpdate => atomic_update::buy(order).await,
+        Stock::DistributedLock => distributed_lock::buy(order, locks).await,
+        Stock::UnfencedLock => unfenced_lock::buy(order, locks).await,
+        Stock::Mutex => mutex::buy(order, locks.switches.traffic().replicas).await,
+        Stock::SingleWriter => single_writer::buy(order).await,
+        Stock::None => unprotected::buy(order).await,
+    }
+}
+
+/// The mutex or the place at a writer that a write to the stock needs, if its protection has one.
+///
+/// A permit is awaited before the switches are pinned, so that a switch does not wait for the whole queue.
+pub(crate) struct Permit {
+    stock: Stock,
+    replicas: u64,
+    _mutex: Option<OwnedMutexGuard<()>>,
+    _writer: Option<single_writer::Place>,
+}
+
+/// The locks on the stock that are not the database's own: mutexes, writers and leases.
+pub(crate) struct StockLocks {
+    writers: single_writer::Writers,
+    has_lock_service: bool,
+    switches: Arc<Switches>,
+    health: Arc<Health>,
+    journal: Arc<Journal>,
+}
+
+impl StockLocks {
+    pub(crate) fn new(wiring: &Wiring, has_lock_service: bool) -> Self {
+        let Wiring { switches, health, journal, .. } = wiring.clone();
+        Self { writers: Default::default(), has_lock_service, switches, health, journal }
+    }
+
+    pub(crate) fn writers(&self) -> &single_writer::Writers {
+        &self.writers
+    }
+
+    /// Waits for the permit.
+    pub(crate) async fn permit(&self, product: &Product, client: u64, order: Option<u64>) -> Permit {
+        let (stock, replicas) = (self.switches.protections().stock, self.switches.traffic().replicas);
+        let replica = replica_of(client, replicas);
+        let (mutex, writer) = match stock {
+            Stock::Mutex => (Some(mutex::lock(&self.journal, product, replica, order).await), None),
+            Stock::SingleWriter => (None, Some(self.writers.queue(&self.journal, product, order).await)),
+            _ => (None, None),
+        };
+        Permit { stock, replicas, _mutex: mutex, _writer: writer }
+    }
+}
+
+impl Permit {
+    /// False if the protection was switched during the wait.
+    pub(crate) fn is_valid(&self, pinned: &Pinned) -> bool {
+        self.stock == pinned.protections.stock
+            && (self.stock != Stock::Mutex || self.replicas == pinned.replicas)
+    }
+}
+
+/// The replica of a client. Successive clients go to the replicas in turn.
+pub(crate) fn replica_of(client: u64, replicas: u64) -> u8 {
+    u8::try_from(client % replicas).unwrap_or(0)
+}

@@ -1,0 +1,81 @@
+//! The single writer: each product belongs to one of four writers, so its orders never overlap and the row needs no lock.
+//!
+//! A writer is simulated as a first-in, first-out queue whose head runs. All its products share that queue.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+use model::shop::{WRITERS, writer_of};
+use tokio::sync::{Mutex, OwnedMutexGuard};
+
+use crate::observe::observer::Journal;
+use crate::services::placement::{Attempt, Placement, Write};
+use crate::state::error::ShopError;
+use crate::state::marks::Mark;
+use crate::state::products::Product;
+use lab_runner::context::Halt;
+
+/// A writer refuses orders beyond this many, so that a hot key leaves room in the service for the other writers.
+const WRITER_BACKLOG_MAX: u32 = 128;
+
+#[derive(Default)]
+pub(crate) struct Writers([Writer; WRITERS as usize]);
+
+#[derive(Default)]
+struct Writer {
+    /// Tokio's mutex serves its waiters in the order of their arrival.
+    head: Arc<Mutex<()>>,
+    backlog: Arc<AtomicU32>,
+}
+
+/// A place in a writer's queue, which is left when this is dropped.
+pub(crate) struct Place {
+    backlog: Arc<AtomicU32>,
+    head: Option<OwnedMutexGuard<()>>,
+}
+
+impl Drop for Place {
+    fn drop(&mut self) {
+        self.backlog.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+impl Writers {
+    /// The orders at each writer.
+    pub(crate) fn backlogs(&self) -> Vec<u64> {
+        self.0.iter().map(|writer| writer.backlog.load(Ordering::Relaxed).into()).collect()
+    }
+
+    /// Refuses a new order whose writer is full.
+    pub(crate) fn check_room(&self, product: &str) -> Result<(), ShopError> {
+        if self.0[usize::from(writer_of(product))].backlog.load(Ordering::Relaxed) < WRITER_BACKLOG_MAX {
+            return Ok(());
+        }
+        Err(ShopError::Busy(format!(
+            "The writer of {product} is full: it queues at most {WRITER_BACKLOG_MAX} orders. Try again shortly."
+        )))
+    }
+
+    /// Joins the queue of a product's writer, and returns at its head. The step is recorded for `order`, if there is one.
+    pub(crate) async fn queue(&self, journal: &Journal, product: &Product, order: Option<u64>) -> Place {
+        let writer = writer_of(&product.row.key);
+        let Writer { head, backlog } = &self.0[usize::from(writer)];
+        let ahead = backlog.fetch_add(1, Ordering::Relaxed);
+        let mut place = Place { backlog: backlog.clone(), head: None };
+        if let Some(order) = order {
+            journal.mark(order, Mark::Queued { writer, ahead }).await;
+        }
+        place.head = Some(head.clone().lock_owned().await);
+        place
+    }
+}
+
+/// Reads and writes without any check, at the head of the writer's queue.
+pub(super) async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
+    let Some(seen) = order.read(false).await?.filter(|seen| seen.amount > 0) else {
+        return Ok(Attempt::SoldOut);
+    };
+    order.return_connection();
+    order.check_payment().await;
+    order.transaction(Write::Blind { amount: seen.amount - 1 }).await
+}

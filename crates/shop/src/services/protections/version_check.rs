@@ -1,0 +1,37 @@
+//! The version check: the view takes an event only if its version is higher. Without it, the last write wins.
+
+use model::journal::event::{Effect, Message};
+use model::shop::Ordering;
+use model::spec::names::VIEW;
+
+use crate::state::schema::{locking, row, stored, text};
+use lab_runner::backends::store::{Custom, StatementResult};
+use lab_runner::context::{ActorContext, Halt, integer};
+
+/// The statement that writes an event into its order's row of `order_view`.
+pub(crate) fn upsert(order: u64, event: &Message, ordering: Ordering) -> Custom {
+    let check =
+        if ordering == Ordering::LastWriteWins { "" } else { " where order_view.version < excluded.version" };
+    let upsert = format!(
+        "insert into order_view (order_id, status, version) values ($1, $2, $3) on conflict (order_id) do update \
+         set status = excluded.status, version = excluded.version, previous_version = order_view.version{check} \
+         returning *"
+    );
+    let row = row(VIEW, event.key.clone());
+    locking(&row, upsert, [integer(order), text(event.text("status")), integer(event.version)])
+}
+
+/// Writes an event into the view, in the consumer's open transaction.
+pub(crate) async fn update_view(
+    ctx: &mut ActorContext,
+    order: u64,
+    event: &Message,
+    ordering: Ordering,
+) -> Result<(), Halt> {
+    let (row, upsert) = (row(VIEW, event.key.clone()), upsert(order, event, ordering));
+    let applied = |answer: &StatementResult| {
+        let is_new = answer.records.first().is_some_and(|view| view.number("previous_version") == 0);
+        stored(row, if is_new { Effect::Inserted } else { Effect::Updated }, answer)
+    };
+    ctx.run_sql("apply", upsert, applied).await.map(drop)
+}

@@ -1,0 +1,4 @@
+//! Sends orders to the order service, and keeps products in stock.
+
+pub(crate) mod customers;
+pub(crate) mod intake;

@@ -1,0 +1,130 @@
+//! Admits orders to the order service's queue.
+
+use std::sync::Arc;
+
+use model::shop::{OrderPlaced, OrderRequest};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::task::JoinHandle;
+
+use crate::faults::wiring::{Tasks, Wiring};
+use crate::observe::audit::Audit;
+use crate::observe::observer::Journal;
+use crate::services::orders::{OrderService, Request};
+use crate::state::error::ShopError;
+use crate::state::health::Health;
+use crate::state::limits::Limits;
+use crate::state::progress::{Progress, Work};
+use crate::state::race::Races;
+
+/// Background customers stay away while this many orders wait, which leaves the queue to callers.
+const WAITING_MAX: usize = 64;
+/// They also stay away while the consumers are this many events behind.
+const LAG_MAX: u64 = 30_000;
+/// Resends and spikes leave this many eighths of the queue to callers.
+const EIGHTHS_FOR_CALLERS: usize = 3;
+/// The most orders whose last version is not yet written.
+const UNFINISHED_MAX: usize = 4_096;
+
+/// A place in the order service's queue.
+pub(crate) struct Queued {
+    _place: OwnedSemaphorePermit,
+    _work: Work,
+}
+
+/// The queue in front of the order service.
+pub(crate) struct Intake {
+    /// Places for orders that wait for their response.
+    queue: Arc<Semaphore>,
+    orders: Arc<OrderService>,
+    audit: Arc<Audit>,
+    limits: Limits,
+    progress: Arc<Progress>,
+    health: Arc<Health>,
+    journal: Arc<Journal>,
+    tasks: Tasks,
+    races: Arc<Races>,
+}
+
+impl Intake {
+    pub(crate) fn new(wiring: &Wiring, orders: Arc<OrderService>, audit: Arc<Audit>) -> Self {
+        let Wiring { limits, progress, health, journal, tasks, races, .. } = wiring.clone();
+        let queue = Arc::new(Semaphore::new(limits.orders_in_flight));
+        Self { queue, orders, audit, limits, progress, health, journal, tasks, races }
+    }
+
+    /// Queues a caller's order. The task yields the response, or `None` if the shop stops first.
+    pub(crate) fn submit(
+        &self,
+        body: OrderRequest,
+        key: Option<String>,
+    ) -> Result<JoinHandle<Option<Result<OrderPlaced, ShopError>>>, ShopError> {
+        self.races.check_order(body.product.as_deref())?;
+        let (queued, orders) = (self.enqueue()?, self.orders.clone());
+        Ok(self.tasks.spawn(async move {
+            let _queued = queued;
+            orders.order(&orders.request(body, key).await?).await
+        }))
+    }
+
+    /// Places an ordinary order under one of the shop's own keys, and waits for its response.
+    pub(crate) async fn place_own(&self, product: Option<&str>) -> Result<OrderPlaced, ShopError> {
+        self.place(self.orders.own_request(product).await?).await
+    }
+
+    /// Places a prepared order, and waits for its response.
+    pub(crate) async fn place(&self, request: Request) -> Result<OrderPlaced, ShopError> {
+        let (_queued, orders) = (self.enqueue()?, self.orders.clone());
+        let placed = self.tasks.spawn(async move { orders.order(&request).await }).await;
+        placed.ok().flatten().ok_or(ShopError::Stopped)?
+    }
+
+    /// Places an ordinary order as part of a trigger's result, under the next id that is usable.
+    pub(crate) async fn add_order(
+        &self,
+        action: u64,
+        product: Option<&str>,
+        is_usable: impl Fn(u64) -> bool,
+    ) -> Result<(), ShopError> {
+        let (orders, mut request) = (self.orders.clone(), self.orders.own_request(product).await?);
+        (request.id, request.action) = (Some(self.progress.begin_where(None, is_usable)), Some(action));
+        let placed = self.tasks.spawn(async move { orders.order(&request).await.map(drop) }).await;
+        placed.ok().flatten().ok_or(ShopError::Stopped)?
+    }
+
+    /// Whether so much waits that no new background customer is let in.
+    pub(crate) fn is_backed_up(&self) -> bool {
+        self.limits.orders_in_flight - self.queue.available_permits() >= WAITING_MAX
+            || self.audit.findings().gauges.consumer_lag >= LAG_MAX
+    }
+
+    /// Takes a place even in a queue that is backed up, because that is when customers send again.
+    pub(crate) fn enqueue_resend(&self) -> Option<Queued> {
+        let has_room =
+            self.queue.available_permits() > self.limits.orders_in_flight * EIGHTHS_FOR_CALLERS / 8;
+        has_room.then(|| self.enqueue().ok()).flatten()
+    }
+
+    /// Takes a place in the queue, unless the shop is overloaded, its database is down, or its disk is full.
+    pub(crate) fn enqueue(&self) -> Result<Queued, ShopError> {
+        self.try_enqueue().inspect_err(|_| self.journal.count_refusal())
+    }
+
+    fn try_enqueue(&self) -> Result<Queued, ShopError> {
+        self.health.check_disk()?;
+        self.health.check_database()?;
+        let most = self.limits.outbox_depth;
+        if self.audit.findings().gauges.outbox_depth > most {
+            return Err(ShopError::Busy(format!(
+                "The outbox holds more than {most} unsent events; orders are taken again when it has drained."
+            )));
+        }
+        let place = self.queue.clone().try_acquire_owned().ok();
+        let place = place.filter(|_| self.progress.unfinished() < UNFINISHED_MAX).ok_or_else(|| {
+            let most = self.limits.orders_in_flight;
+            ShopError::Busy(format!(
+                "The order service is full: it queues at most {most} orders. Try again shortly."
+            ))
+        })?;
+        Ok(Queued { _place: place, _work: self.progress.work() })
+    }
+}

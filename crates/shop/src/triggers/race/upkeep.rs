@@ -1,0 +1,106 @@
+//! Keeps a race's locks from running out while the user thinks, and notices when the race must end.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::shop::{Engines, Race, Stock};
+use model::spec::LEASE_TABLE;
+use model::spec::names::STOCK;
+use tokio::time::Instant;
+
+use super::buyers::Failure;
+use crate::faults::held::UNATTENDED_MAX;
+use crate::faults::wiring::Wiring;
+use crate::instance::parts::LEASE_MS;
+use crate::observe::observer::Journal;
+use crate::state::feed::Feed;
+use crate::state::health::Health;
+use crate::state::inspector::Inspector;
+use crate::state::schema::{query, row, text};
+use crate::state::switches::Switches;
+use lab_runner::context::integer;
+
+/// A race that had a page ends when it has had none for this long. A reload takes less.
+const WITHOUT_PAGE_MAX: Duration = Duration::from_secs(10);
+const DATABASE_DOWN: Failure = "The database restarted, or did not answer in time.";
+
+pub(super) struct Upkeep {
+    last_step: Instant,
+    /// When the feed last had a watcher, if it has had one since the last step.
+    last_watched: Option<Instant>,
+    /// When PostgreSQL was started. A buyer who is held would notice a restart only with its next statement.
+    database_start: Option<String>,
+    engines: Engines,
+    switches: Arc<Switches>,
+    inspector: Arc<Inspector>,
+    health: Arc<Health>,
+    journal: Arc<Journal>,
+    feed: Arc<Feed>,
+}
+
+impl Upkeep {
+    pub(super) fn new(wiring: &Wiring) -> Self {
+        let Wiring { engines, switches, inspector, health, journal, feed, .. } = wiring.clone();
+        Self {
+            last_step: Instant::now(),
+            last_watched: None,
+            database_start: None,
+            engines,
+            switches,
+            inspector,
+            health,
+            journal,
+            feed,
+        }
+    }
+
+    /// Whether all other orders would queue behind a held buyer.
+    pub(crate) fn blocks_other_orders(&self, stock: Stock) -> bool {
+        stock == Stock::RowLock && self.engines.store == "sqlite"
+    }
+
+    pub(crate) fn note_step(&mut self) {
+        self.last_step = Instant::now();
+        self.last_watched = self.feed.has_watchers().then(Instant::now);
+    }
+
+    /// The reason to end a race that the user has left.
+    pub(crate) fn abandonment(&mut self) -> Option<String> {
+        if self.feed.has_watchers() {
+            self.last_watched = Some(Instant::now());
+        }
+        if self.last_watched.is_some_and(|at| at.elapsed() >= WITHOUT_PAGE_MAX) {
+            return Some("The race ended because its page was closed.".into());
+        }
+        let minutes = UNATTENDED_MAX.as_secs() / 60;
+        (self.last_step.elapsed() >= UNATTENDED_MAX)
+            .then(|| format!("The race ended after {minutes} minutes without a step."))
+    }
+
+    /// Renews the lease and the lock waits, and checks that the race still runs on what it began with.
+    pub(crate) async fn renew(&mut self, race: &Race) -> Result<(), Failure> {
+        if (race.stock, race.replicas)
+            != (self.switches.protections().stock, self.switches.traffic().replicas)
+        {
+            return Err("A switch ended the race.");
+        }
+        self.health.check_database().map_err(|_| DATABASE_DOWN)?;
+        self.inspector.restart_lock_timeouts();
+        if self.engines.store == "postgres" {
+            let select = query("select pg_postmaster_start_time()::text as started", []);
+            let rows = self.inspector.run(select).await.map_err(|_| DATABASE_DOWN)?;
+            let started = rows.first().ok_or(DATABASE_DOWN)?.text("started");
+            if self.database_start.get_or_insert_with(|| started.to_owned()).as_str() != started {
+                return Err(DATABASE_DOWN);
+            }
+        }
+        // The clients of ZooKeeper and Raft send their own heartbeats.
+        if race.stock.takes_lease() && self.engines.locks == LEASE_TABLE {
+            let until_us = self.journal.now_us() + LEASE_MS * 1_000;
+            let values = [integer(until_us), text(&row(STOCK, race.product.as_str()).to_string())];
+            let renew = query("update leases set until_us = $1 where id = $2 and until_us > 0", values);
+            self.inspector.run(renew).await.map_err(|_| DATABASE_DOWN)?;
+        }
+        Ok(())
+    }
+}

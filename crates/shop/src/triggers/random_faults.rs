@@ -1,0 +1,128 @@
+//! Injects the triggers' faults into the background traffic at random, and keeps them out of the user's way.
+//!
+//! A random fault opens no result. The counters and the audit show its effect.
+
+mod cuts;
+mod order_faults;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::shop::{Action, Link};
+
+use self::cuts::Cuts;
+pub(crate) use self::order_faults::OrderFault;
+use self::order_faults::OrderFaults;
+use crate::faults::wiring::Wiring;
+use crate::observe::audit::Audit;
+use crate::observe::results::Results;
+use crate::services::orders::{OrderService, Request};
+use crate::state::error::ShopError;
+use crate::state::health::Health;
+use crate::state::switches::Switches;
+use crate::state::tempo::Tempo;
+
+/// No cut begins this soon after a press. From then on, the trigger's open result keeps cuts away.
+const CALM_AFTER_PRESS: Duration = Duration::from_secs(2);
+/// No cut begins this soon after the user's own outage, race, hold or sale.
+const CALM_AFTER_REST: Duration = Duration::from_secs(8);
+
+/// The reason why no random fault strikes.
+#[derive(Clone, Copy)]
+enum Rest {
+    SwitchedOff,
+    NoTraffic,
+    /// A race, a hold, a sale or an outage lasts, or background orders would carry their faults into a trigger's result.
+    Trigger,
+}
+
+/// The random faults of one shop.
+pub(crate) struct RandomFaults {
+    cuts: Cuts,
+    order_faults: OrderFaults,
+    switches: Arc<Switches>,
+    results: Arc<Results>,
+    health: Arc<Health>,
+}
+
+impl RandomFaults {
+    pub(crate) fn new(wiring: &Wiring, orders: Arc<OrderService>, audit: Arc<Audit>) -> Self {
+        let Wiring { switches, results, health, .. } = wiring.clone();
+        Self {
+            cuts: Cuts::new(wiring, audit),
+            order_faults: OrderFaults::new(wiring, orders),
+            switches,
+            results,
+            health,
+        }
+    }
+
+    /// Follows the clock for as long as the shop runs.
+    pub(crate) async fn run(self: Arc<Self>, tempo: Arc<Tempo>) {
+        loop {
+            tempo.until_next_sample().await;
+            self.update();
+        }
+    }
+
+    /// Begins or ends a cut if that is due. During a rest, the faults that have not struck yet are withdrawn.
+    pub(crate) fn update(&self) {
+        let Some(rest) = self.rest() else { return self.cuts.advance() };
+        self.order_faults.withdraw();
+        match rest {
+            Rest::SwitchedOff | Rest::NoTraffic => self.cuts.restart(),
+            Rest::Trigger => self.cuts.suspend_for(CALM_AFTER_REST),
+        }
+    }
+
+    /// Ends a random cut, which would delay or lose the events of a trigger. The user's own cut takes it over instead.
+    pub(crate) fn make_way_for(&self, action: &Action) {
+        if *action == (Action::Cut { target: Link::Broker }) {
+            self.cuts.hand_over();
+        }
+        self.cuts.suspend_for(CALM_AFTER_PRESS);
+    }
+
+    /// Has the next cut begin as soon as it may.
+    pub(crate) fn cut_soon(&self) {
+        self.cuts.bring_forward();
+    }
+
+    /// The fault for the next background order, if it gets one.
+    pub(crate) fn draw(&self) -> Option<OrderFault> {
+        if self.rest().is_some() { None } else { self.order_faults.draw() }
+    }
+
+    /// Places a background order with the fault that was drawn for it.
+    pub(crate) async fn strike(&self, fault: OrderFault, request: Request) -> Result<(), ShopError> {
+        self.order_faults.strike(fault, request).await
+    }
+
+    /// The sentence that says why no fault strikes although random faults are on.
+    pub(crate) fn note(&self) -> Option<&'static str> {
+        match self.rest()? {
+            Rest::SwitchedOff => None,
+            Rest::NoTraffic => Some("Random faults need traffic, because they strike background orders."),
+            Rest::Trigger => Some("Random faults rest until your trigger has ended."),
+        }
+    }
+
+    fn rest(&self) -> Option<Rest> {
+        if !self.switches.traffic().random_faults {
+            return Some(Rest::SwitchedOff);
+        }
+        if self.switches.orders_per_min() == 0 {
+            return Some(Rest::NoTraffic);
+        }
+        let (down, is_cut_random) = self.health.down_and_random_cut();
+        let has_own_outage = !down.cut.is_empty() && !is_cut_random;
+        let has_trigger =
+            self.results.has_open(|result| result.ongoing || result.trigger.description().strikes_traffic);
+        (has_own_outage || has_trigger).then_some(Rest::Trigger)
+    }
+}
+
+/// A random number below `bound`. The last bits of a version 7 UUID are random.
+fn random_below(bound: u64) -> u64 {
+    model::spec::dice::NamedRng::new(uuid::Uuid::now_v7().as_u64_pair().1).below(&[], bound)
+}
