@@ -2,3 +2,5 @@
 
 pub(crate) mod customers;
 pub(crate) mod intake;
+pub(crate) mod inventory;
+pub(crate) mod storefront;

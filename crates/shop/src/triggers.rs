@@ -19,14 +19,14 @@ mod press;
 pub(crate) mod race;
 pub(crate) mod random_faults;
 mod read_back;
-pub(crate) mod rebalance;
+mod rebalance;
 mod redrive;
 mod reorder;
 mod repair;
 mod replay;
 mod restock;
 mod sale;
-pub(crate) mod slow_consumer;
+mod slow_consumer;
 mod spike;
 
 use std::sync::Arc;
@@ -48,14 +48,16 @@ use self::replay::Replayer;
 use crate::faults::wiring::Wiring;
 use crate::observe::audit::Audit;
 use crate::observe::reader::{Reader, interrupted};
-use crate::services::orders::OrderService;
+use crate::services::protections::outbox::Outbox;
 use crate::state::error::ShopError;
 use crate::state::health::Health;
-use crate::state::products::Inventory;
 use crate::state::progress::TargetedFault;
+use crate::state::shared::Shared;
 use crate::state::switches::Switches;
 use crate::traffic::customers::Customers;
-use crate::triggers::held_orders::Messaging;
+use crate::traffic::inventory::Inventory;
+use crate::traffic::storefront::Storefront;
+use crate::triggers::held_orders::HeldOrders;
 use crate::triggers::random_faults::RandomFaults;
 
 /// The most triggers that wait or run at once.
@@ -65,47 +67,46 @@ const FIRST_ORDER_WAIT_MAX: Duration = Duration::from_secs(5);
 
 /// The registry. The compiler checks that it has every trigger, in their order.
 const REGISTRY: [(Trigger, Start); Trigger::ALL.len()] = [
-    (Trigger::Burst, Checked(|it, action| burst::strike(action, it.inventory, it.wiring.journal))),
-    (Trigger::LoseResponse, Plain(|it| lose_response::strike(it.wiring.journal))),
+    (Trigger::Burst, Checked(|it, action| burst::strike(action, it.inventory, it.wiring.observer))),
+    (Trigger::LoseResponse, Plain(|it| lose_response::strike(it.wiring.shared.journal))),
     (Trigger::Spike, Plain(|it| spike::strike(it.customers))),
-    (Trigger::HotKey, Plain(|it| hot_key::strike(it.turns.hot_key, it.inventory, it.wiring.journal))),
+    (Trigger::HotKey, Plain(|it| hot_key::strike(it.turns.hot_key, it.inventory, it.wiring.observer))),
     (
         Trigger::PauseHolder,
-        Plain(|it| pause_holder::strike(it.inventory, it.wiring.progress, it.wiring.breakpoints)),
+        Plain(|it| pause_holder::strike(it.inventory, it.wiring.shared.progress, it.wiring.breakpoints)),
     ),
     (Trigger::DeclinePayment, Plain(|it| decline_payment::strike(it.inventory, it.wiring.results))),
     (Trigger::CrashService, Plain(|_| crash::strike(Process::Service))),
     (Trigger::CutBroker, Plain(|it| outage::cut(Link::Broker, Links::new(&it.wiring)))),
     (Trigger::RestoreBroker, Plain(|it| outage::restore(Link::Broker, Links::new(&it.wiring)))),
     (Trigger::SlowConsumer, Plain(|it| slow_consumer::strike(it.turns.next_stall))),
-    (Trigger::CarrierDown, Checked(|it, _| carrier_down::strike(&it.wiring.network, it.wiring.health))),
+    (
+        Trigger::CarrierDown,
+        Checked(|it, _| carrier_down::strike(&it.wiring.network, it.wiring.shared.health)),
+    ),
     (
         Trigger::AddPartition,
         Checked(|it, _| add_partition::strike(it.turns.rebalance, KeyMove::new(&it.wiring))),
     ),
     (Trigger::Duplicate, Plain(|_| duplicate::strike())),
     (Trigger::Reorder, Plain(|_| reorder::strike())),
-    (Trigger::Rebalance, Plain(|it| rebalance::strike(it.turns.rebalance, it.wiring.progress))),
+    (Trigger::Rebalance, Plain(|it| rebalance::strike(it.turns.rebalance, it.wiring.shared.progress))),
     (Trigger::CrashRelay, Plain(|_| crash::strike(Process::Relay))),
     (Trigger::CrashConsumer, Plain(|_| crash::strike(Process::Consumer))),
     (Trigger::CutDatabase, Plain(|it| outage::cut(Link::Database, Links::new(&it.wiring)))),
     (Trigger::RestoreDatabase, Plain(|it| outage::restore(Link::Database, Links::new(&it.wiring)))),
     (Trigger::Poison, Checked(|it, _| poison::strike(&it.wiring.network))),
-    (Trigger::Redrive, Plain(|it| redrive::strike(it.turns.redrive, it.messaging))),
+    (Trigger::Redrive, Plain(|it| redrive::strike(it.turns.redrive, it.wiring.network, it.wiring.results))),
     (
         Trigger::Repair,
         Checked(|it, action| {
-            repair::strike(
-                action,
-                it.turns.repair,
-                Repairer::new(&it.wiring, it.reader, it.audit, it.messaging),
-            )
+            repair::strike(action, it.turns.repair, Repairer::new(&it.wiring, it.reader, it.audit, it.outbox))
         }),
     ),
     (
         Trigger::Replay,
         Queried(|it, action| {
-            let replayer = Replayer::new(&it.wiring, it.reader, it.audit, it.messaging);
+            let replayer = Replayer::new(&it.wiring, it.reader, it.audit, it.outbox);
             Box::pin(replay::strike(action, it.turns.repair, replayer))
         }),
     ),
@@ -115,9 +116,12 @@ const REGISTRY: [(Trigger, Start); Trigger::ALL.len()] = [
             read_back::strike(action, it.turns.read_back, Buyer::new(&it.wiring, it.reader))
         }),
     ),
-    (Trigger::Restock, Checked(|it, action| restock::strike(action, &it.wiring.products, it.inventory))),
+    (
+        Trigger::Restock,
+        Checked(|it, action| restock::strike(action, &it.wiring.shared.products, it.inventory)),
+    ),
     (Trigger::FlashSale, Checked(|it, action| sale::open(action, it.inventory, it.wiring.results))),
-    (Trigger::EndSale, Plain(|it| sale::end(it.wiring.products))),
+    (Trigger::EndSale, Plain(|it| sale::end(it.wiring.shared.products))),
     (Trigger::Reset, ByShop),
     (Trigger::HoldWrites, Checked(|it, _| hold_writes::strike(&it.wiring, it.inventory))),
     (Trigger::Step, ByRace),
@@ -227,9 +231,10 @@ pub(crate) struct Triggers {
     places: Arc<Semaphore>,
     turns: Turns,
     wiring: Wiring,
-    orders: Arc<OrderService>,
+    orders: Arc<Storefront>,
     inventory: Arc<Inventory>,
-    messaging: Arc<Messaging>,
+    outbox: Arc<Outbox>,
+    held_orders: Arc<HeldOrders>,
     audit: Arc<Audit>,
     reader: Arc<Reader>,
     random_faults: Arc<RandomFaults>,
@@ -239,22 +244,23 @@ pub(crate) struct Triggers {
 impl Triggers {
     pub(crate) fn new(
         wiring: &Wiring,
-        orders: Arc<OrderService>,
+        orders: Arc<Storefront>,
         inventory: Arc<Inventory>,
-        messaging: Arc<Messaging>,
+        outbox: Arc<Outbox>,
         audit: Arc<Audit>,
         random_faults: Arc<RandomFaults>,
         customers: Arc<Customers>,
     ) -> Self {
         let places = Arc::new(Semaphore::new(TRIGGERS_MAX));
-        let reader = Arc::new(Reader::new(wiring));
+        let reader = Arc::new(Reader::new(&wiring.shared));
         Self {
             places,
             turns: Turns::default(),
             wiring: wiring.clone(),
             orders,
             inventory,
-            messaging,
+            outbox,
+            held_orders: Arc::new(HeldOrders::new(wiring)),
             audit,
             reader,
             random_faults,
@@ -267,10 +273,14 @@ impl Triggers {
         self.reader.clone()
     }
 
+    pub(crate) fn held_orders(&self) -> &Arc<HeldOrders> {
+        &self.held_orders
+    }
+
     /// Accepts a trigger, and returns the number of its result. The shop is not idle again before its effects have settled.
     pub(crate) async fn start(&self, action: Action) -> Result<u64, ShopError> {
-        let Wiring { engines, switches, feed, journal, results, progress, health, tasks, .. } =
-            self.wiring.clone();
+        let Wiring { shared, observer, results, .. } = self.wiring.clone();
+        let Shared { engines, switches, feed, progress, health, tasks, .. } = shared;
         check_settings(&action, &switches, &engines)?;
         if let Some(number) = self.pass_to_race(&action).await? {
             return Ok(number);
@@ -289,7 +299,7 @@ impl Triggers {
             }
             ByHolds => {
                 self.random_faults.make_way_for(&action);
-                return Holds::new(&self.wiring, self.orders.clone(), self.messaging.clone())
+                return Holds::new(&self.wiring, self.orders.clone(), self.held_orders.clone())
                     .act(action)
                     .await;
             }
@@ -300,11 +310,11 @@ impl Triggers {
         (strike.check_links)(&health)?;
         if !strike.starts_race {
             // The audit cannot judge later orders while those of a race are open.
-            self.wiring.races.interrupt("Another trigger ended the race.").await;
-            self.wiring.races.forget_ended();
+            self.wiring.shared.races.interrupt("Another trigger ended the race.").await;
+            self.wiring.shared.races.forget_ended();
         }
         let (kind, work) = (action.kind(), progress.work());
-        let number = journal.begin_trigger(&action, strike.announcement);
+        let number = observer.begin_trigger(&action, strike.announcement);
         self.random_faults.update();
         let press = Press::new(&self.wiring, number, action, self.orders.clone(), self.audit.clone());
         let striking = (strike.run)(press);
@@ -317,7 +327,7 @@ impl Triggers {
             drop((place, work));
             done
         });
-        if strike.starts_race && self.wiring.races.has_begun(number).await || strike.takes_long {
+        if strike.starts_race && self.wiring.shared.races.has_begun(number).await || strike.takes_long {
             return Ok(number);
         }
         match timeout(FIRST_ORDER_WAIT_MAX, task).await {
@@ -328,10 +338,10 @@ impl Triggers {
 
     /// Gives the race by hand its part of an action. Returns the race's number if nothing else is left to do.
     async fn pass_to_race(&self, action: &Action) -> Result<Option<u64>, ShopError> {
-        let races = &self.wiring.races;
+        let races = &self.wiring.shared.races;
         match action {
             Action::Step { buyer } => races.step(*buyer).await.map(Some),
-            Action::Release {} => Ok(races.release().await.filter(|_| self.messaging.held().is_empty())),
+            Action::Release {} => Ok(races.release().await.filter(|_| self.held_orders.held().is_empty())),
             Action::Hold {} | Action::HoldDeclined {} | Action::Deliver { .. } => {
                 races.forget_ended();
                 races.check_unlocked().map(|()| None)

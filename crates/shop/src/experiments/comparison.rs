@@ -8,6 +8,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lab_runner::runs::Priority;
 use model::shop::comparison::{Comparison, KEPT, Plan};
 use model::shop::{Engines, WRITERS};
 use parking_lot::Mutex;
@@ -18,7 +19,6 @@ use self::scratch_shop::ScratchShop;
 use crate::host::registry::Registry;
 use crate::instance::parts::SERVICE_CONNECTIONS;
 use crate::state::error::ShopError;
-use lab_runner::runs::Priority;
 
 pub(crate) use self::admission::Admission;
 pub(crate) use self::workload::Workload;

@@ -7,6 +7,7 @@ mod history;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use lab_runner::runs::LabRunner;
 use model::shop::incidents::{
     Attempt, Case, CaseFile, Choice, Incident, Plan, Seed, Solution, TABLES, Tables,
 };
@@ -17,7 +18,6 @@ use crate::experiments::recording::on_new_shop;
 use crate::host::shop::Shop;
 use crate::state::error::ShopError;
 use crate::state::products::SCARCE;
-use lab_runner::runs::LabRunner;
 
 /// The orders in a shop without a seed, at the time of the ticket.
 const ORDERS: u64 = 20;

@@ -1,5 +1,6 @@
 //! Records the lessons' scenes on shops of their own, so that pages can play them without a running shop.
 
+use lab_runner::runs::{LabRunner, Priority};
 use model::shop::scenes::SideSpec;
 use model::shop::{ActionResult, Settings, Trace};
 
@@ -8,7 +9,6 @@ use crate::host::registry::Shops;
 use crate::host::shop::Shop;
 use crate::state::error::ShopError;
 use crate::state::limits::Limits;
-use lab_runner::runs::{LabRunner, Priority};
 
 /// Plays one side of a scene on a new shop, and returns the result and the traces of each trigger. The last trigger has
 /// the traces of all orders.

@@ -10,9 +10,10 @@ use parking_lot::Mutex;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
-pub(crate) use self::player::SideRunner;
 use crate::host::shop::Shop;
 use crate::state::error::ShopError;
+
+pub(crate) use self::player::SideRunner;
 
 /// The lease in a scene whose viewer waits for a lease to expire.
 pub(crate) const SCENE_LEASE_MS: u64 = 800;

@@ -5,11 +5,11 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use lab_runner::backends::broker::Delivery;
 use model::shop::{HELD_ORDERS_MAX, HeldEvent};
 
 use crate::state::schema::{LAST_VERSION, order_of};
 use crate::state::validation::echo;
-use lab_runner::backends::broker::Delivery;
 
 /// Held events are released after this long without a hold or a delivery.
 pub(crate) const UNATTENDED_MAX: Duration = Duration::from_mins(5);
@@ -174,7 +174,7 @@ fn next_delivery(held: &mut Delivery) -> Delivery {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::services::orders::event;
+    use crate::state::schema::event;
     use lab_runner::backends::broker::MessagePosition;
 
     fn holding(versions: &[u64], now: Instant) -> HeldEvents {

@@ -10,7 +10,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
+use async_trait::async_trait;
 use futures::future::{BoxFuture, ready};
+use lab_runner::backends::broker::standing::{Ack, DELIVERIES_MAX, Topic};
+use lab_runner::backends::broker::{
+    Availability, Broker, DeadLetter, Delivery, MessagePosition, PollResult, PublishError, Topology,
+};
+use lab_runner::backends::store::BackendError;
+use lab_runner::context::wait_for_send_entry;
+use lab_runner::journal::recorder::{Draft, Recorder};
 use model::journal::event::{Event, InFlightAction, Message, Value};
 use model::journal::manual::{InFlightActionKind, NETWORK};
 use model::shop::{PARTITIONS, Traffic};
@@ -20,22 +28,13 @@ use tokio::time::{sleep, timeout};
 
 use self::dead_letters::DeadLetters;
 use crate::faults::held::HeldEvents;
+use crate::observe::audit::BrokerGauges;
+use crate::services::broker::{BrokerClient, CARRIER_REFUSED};
 use crate::services::connections::{IDLE_POLL_EVERY, RECONNECT_EVERY};
 use crate::state::progress::{Progress, TargetedFault};
-use crate::state::schema::{LAST_VERSION, order_of};
+use crate::state::schema::{LAST_VERSION, POISON, order_of_event};
 use crate::state::switches::Switches;
-use lab_runner::backends::broker::standing::{Ack, DELIVERIES_MAX, Topic};
-use lab_runner::backends::broker::{
-    Availability, Broker, DeadLetter, Delivery, MessagePosition, PollResult, PublishError, Topology,
-};
-use lab_runner::backends::store::BackendError;
-use lab_runner::context::wait_for_send_entry;
-use lab_runner::journal::recorder::{Draft, Recorder};
 
-/// The field that makes a message unreadable.
-pub(crate) const POISON: &str = "poison";
-/// The reason of a consumer that has used up its own tries. Its event is not delivered again.
-pub(crate) const CARRIER_REFUSED: &str = "the carrier refused the shipment";
 /// Random faults add no copy while the network has this many deliveries of its own.
 const EXTRAS_MAX: usize = 500;
 /// A failed publish is reported for this long, unless a later one succeeds.
@@ -125,10 +124,6 @@ const fn is_extra(delivery: &Delivery) -> bool {
     delivery.card != 1
 }
 
-fn order(message: &Message) -> u64 {
-    order_of(&message.key).unwrap_or(0)
-}
-
 /// The partition of a key in a topic with this many.
 pub(crate) fn partition_of(key: &str, partitions: u64) -> u64 {
     Topology::Partitioned { partitions, consumers: PARTITIONS, second_hop: false }.partition(key, 0)
@@ -169,25 +164,9 @@ impl ShopNetwork {
         self.arrivals.notify_waiters();
     }
 
-    /// Whether the link is cut, or the broker is known not to answer.
-    pub(crate) fn is_down(&self) -> bool {
-        self.is_cut.load(Ordering::SeqCst) || self.topic.check_connected().is_err()
-    }
-
-    /// Whether a partition has been added since the shop started.
-    pub(crate) fn has_new_partition(&self) -> bool {
-        self.partitions.load(Ordering::SeqCst) > PARTITIONS
-    }
-
     /// Tells the publishers how many partitions the topic has.
     pub(crate) fn set_partitions(&self, partitions: u64) {
         self.partitions.store(partitions, Ordering::SeqCst);
-    }
-
-    /// Why the latest publish failed, if it did so lately.
-    pub(crate) fn publish_error(&self) -> Option<String> {
-        let error = self.state.lock().publish_error.clone();
-        error.filter(|(at, _)| at.elapsed() < PUBLISH_ERROR_SHOWN).map(|(_, error)| error)
     }
 
     /// Changes the number of consumers.
@@ -196,25 +175,6 @@ impl ShopNetwork {
         // An event that was set aside would keep its queue from moving, and so wait in vain to be overtaken.
         self.state.lock().set_aside.iter_mut().for_each(|extra| extra.until = Instant::now());
         self.arrivals.notify_waiters();
-    }
-
-    /// Waits until there is a message for this consumer.
-    pub(crate) async fn wait(&self, consumer: u64) {
-        loop {
-            let mut arrival = pin!(self.arrivals.notified());
-            arrival.as_mut().enable();
-            if self.prospect(consumer, 0) == Availability::Ready {
-                return;
-            }
-            let wait = if self.progress.is_settled() { IDLE_POLL_EVERY } else { POLL_EVERY };
-            let is_member = |traffic: &Traffic| consumer < traffic.consumers;
-            if is_member(&self.switches.traffic()) {
-                let _ = timeout(wait, arrival).await;
-            } else {
-                // A consumer that has left still settles what the broker had sent it.
-                let _ = timeout(IDLE_POLL_EVERY, self.switches.until(is_member)).await;
-            }
-        }
     }
 
     fn due_extra(&self, state: &State, consumer: u64) -> Option<usize> {
@@ -226,7 +186,7 @@ impl ShopNetwork {
     }
 
     fn is_due(&self, ExtraDelivery { delivery, until, .. }: &ExtraDelivery) -> bool {
-        let id = order(&delivery.message);
+        let id = order_of_event(&delivery.message);
         self.progress.handled(id) == LAST_VERSION
             || self.progress.has_lost_last_event(id)
             || Instant::now() >= *until
@@ -250,7 +210,7 @@ impl ShopNetwork {
         while self.topic.requeue(delivery).await.is_err() {
             sleep(RECONNECT_EVERY).await;
         }
-        self.progress.closed(order(&delivery.message), handled);
+        self.progress.closed(order_of_event(&delivery.message), handled);
     }
 
     /// Whether the broker makes a duplicate itself. It cannot delay one without holding up the events behind it.
@@ -269,7 +229,7 @@ impl ShopNetwork {
         let is_meant = self.topic.abilities().repeats
             && !is_extra(delivery)
             && delivery.message.version == LAST_VERSION
-            && self.progress.take_fault(order(&delivery.message), TargetedFault::Duplicate);
+            && self.progress.take_fault(order_of_event(&delivery.message), TargetedFault::Duplicate);
         if is_meant {
             self.record(delivery, InFlightActionKind::Double);
             self.requeue(delivery, Some(LAST_VERSION)).await;
@@ -277,22 +237,12 @@ impl ShopNetwork {
         is_meant
     }
 
-    /// After a failed ack: why the broker refused it, if it did. The consumer must then [give up](Self::give_up).
-    pub(crate) fn take_refusal(&self, delivery: &Delivery) -> Option<String> {
-        self.state.lock().refusals.remove(&identity(delivery))
-    }
-
-    /// Ends a handled delivery whose ack was refused.
-    pub(crate) fn give_up(&self, delivery: &Delivery) {
-        self.progress.closed(order(&delivery.message), Some(delivery.message.version));
-    }
-
     async fn append(&self, message: &Message, partition: u64) -> Result<MessagePosition, BackendError> {
         if self.is_cut.load(Ordering::SeqCst) {
             return Err(BackendError::Lost("the link to the broker is cut".into()));
         }
         self.topic.check_connected()?;
-        let id = order(message);
+        let id = order_of_event(message);
         self.progress.stored(id, message.version, 1);
         let appended = self.topic.append(message, partition).await;
         let error = appended.as_ref().err().map(|error| (Instant::now(), error.clone().into_sentence()));
@@ -339,12 +289,13 @@ impl ShopNetwork {
             }
             let mut delivery = self.topic.take(consumer)?;
             // At 0, the entry of the publish is still to come. One that was never confirmed has none.
-            let has_no_entry = delivery.number > 1 || self.progress.is_in_doubt(order(&delivery.message));
+            let has_no_entry =
+                delivery.number > 1 || self.progress.is_in_doubt(order_of_event(&delivery.message));
             let unknown = if has_no_entry { UNKNOWN_SEQ } else { 0 };
             delivery.seq = state.publications.get(&delivery.place).copied().unwrap_or(unknown);
             delivery
         };
-        let (id, version) = (order(&delivery.message), delivery.message.version);
+        let (id, version) = (order_of_event(&delivery.message), delivery.message.version);
         self.progress.opened(id);
         self.progress.reached(id, version);
         if delivery.seq == 0 {
@@ -376,7 +327,7 @@ impl ShopNetwork {
             return None;
         }
         // The broker counts it as delivered, so the partition goes on with the next event.
-        let id = order(&delivery.message);
+        let id = order_of_event(&delivery.message);
         match self.remove(&delivery).await {
             Ok(Ack::Accepted) => self.add_extra(delivery, InFlightActionKind::Hold, Duration::ZERO),
             Ok(Ack::Refused(_)) => {}
@@ -388,8 +339,9 @@ impl ShopNetwork {
 
     /// Whether an event of this order has left the user's hands and not yet reached its consumer.
     fn has_manual_delivery(&self, id: u64) -> bool {
-        let is_meant =
-            |extra: &ExtraDelivery| extra.delivery.card > EXTRA_CARD && order(&extra.delivery.message) == id;
+        let is_meant = |extra: &ExtraDelivery| {
+            extra.delivery.card > EXTRA_CARD && order_of_event(&extra.delivery.message) == id
+        };
         self.state.lock().extras.iter().any(is_meant)
     }
 
@@ -398,12 +350,12 @@ impl ShopNetwork {
         match self.remove(&delivery).await {
             Ok(Ack::Accepted) => {}
             Ok(Ack::Refused(_)) => {
-                self.progress.closed(order(&delivery.message), None);
+                self.progress.closed(order_of_event(&delivery.message), None);
                 return None;
             }
             Err(_) => return Some(delivery),
         }
-        let (id, mut held) = (order(&delivery.message), self.held.lock());
+        let (id, mut held) = (order_of_event(&delivery.message), self.held.lock());
         if !held.wants(id, delivery.message.version) || !held.hold(id, &delivery) {
             // Its order was released meanwhile, and it must not overtake the events that were held before it.
             let delivery = Delivery { card: EXTRA_CARD, ..delivery };
@@ -418,7 +370,7 @@ impl ShopNetwork {
 
     /// Passes a held event to the consumer of its partition. The signal tells when it has been handled.
     pub(crate) fn deliver_held(&self, delivery: Delivery, stays_held: bool) -> oneshot::Receiver<()> {
-        let id = order(&delivery.message);
+        let id = order_of_event(&delivery.message);
         self.progress.opened(id);
         if stays_held {
             self.record(&delivery, InFlightActionKind::Double);
@@ -452,7 +404,7 @@ impl ShopNetwork {
     }
 
     fn add_extra(&self, delivery: Delivery, act: InFlightActionKind, late: Duration) {
-        self.progress.opened(order(&delivery.message));
+        self.progress.opened(order_of_event(&delivery.message));
         self.record(&delivery, act);
         let delivery = Delivery { card: EXTRA_CARD, seq: delivery.seq.max(UNKNOWN_SEQ), ..delivery };
         self.state.lock().extras.push(ExtraDelivery::behind(delivery, late));
@@ -466,9 +418,66 @@ impl ShopNetwork {
         let ack = self.topic.acknowledge(delivery).await?;
         if ack == Ack::Accepted {
             self.state.lock().publications.remove(&delivery.place);
-            self.progress.stored(order(&delivery.message), delivery.message.version, -1);
+            self.progress.stored(order_of_event(&delivery.message), delivery.message.version, -1);
         }
         Ok(ack)
+    }
+}
+
+#[async_trait]
+impl BrokerClient for ShopNetwork {
+    fn is_down(&self) -> bool {
+        self.is_cut.load(Ordering::SeqCst) || self.topic.check_connected().is_err()
+    }
+
+    async fn wait_for_message(&self, consumer: u64) {
+        loop {
+            let mut arrival = pin!(self.arrivals.notified());
+            arrival.as_mut().enable();
+            if self.prospect(consumer, 0) == Availability::Ready {
+                return;
+            }
+            let wait = if self.progress.is_settled() { IDLE_POLL_EVERY } else { POLL_EVERY };
+            let is_member = |traffic: &Traffic| consumer < traffic.consumers;
+            if is_member(&self.switches.traffic()) {
+                let _ = timeout(wait, arrival).await;
+            } else {
+                // A consumer that has left still settles what the broker had sent it.
+                let _ = timeout(IDLE_POLL_EVERY, self.switches.until(is_member)).await;
+            }
+        }
+    }
+
+    fn keep(&self, delivery: &Delivery) {
+        self.topic.keep(delivery);
+    }
+
+    fn take_refusal(&self, delivery: &Delivery) -> Option<String> {
+        self.state.lock().refusals.remove(&identity(delivery))
+    }
+
+    fn give_up(&self, delivery: &Delivery) {
+        self.progress.closed(order_of_event(&delivery.message), Some(delivery.message.version));
+    }
+}
+
+impl BrokerGauges for ShopNetwork {
+    fn topic(&self) -> &dyn Topic {
+        &*self.topic
+    }
+
+    fn count_dead_letters(&self) -> u64 {
+        self.adopt_dead_letters();
+        self.state.lock().dead_letters.waiting.len() as u64
+    }
+
+    fn publish_error(&self) -> Option<String> {
+        let error = self.state.lock().publish_error.clone();
+        error.filter(|(at, _)| at.elapsed() < PUBLISH_ERROR_SHOWN).map(|(_, error)| error)
+    }
+
+    fn has_new_partition(&self) -> bool {
+        self.partitions.load(Ordering::SeqCst) > PARTITIONS
     }
 }
 
@@ -488,7 +497,9 @@ impl Broker for ShopNetwork {
             let mut message = message.clone();
             let partition = partition_of(&message.key, self.partitions.load(Ordering::SeqCst));
             let poison = TargetedFault::Poison { version: message.version };
-            if !self.is_cut.load(Ordering::SeqCst) && self.progress.take_fault(order(&message), poison) {
+            if !self.is_cut.load(Ordering::SeqCst)
+                && self.progress.take_fault(order_of_event(&message), poison)
+            {
                 message.body.insert(POISON.into(), Value::Integer(1));
             }
             self.append(&message, partition).await.map_err(|_| PublishError::Unreachable)
@@ -532,7 +543,7 @@ impl Broker for ShopNetwork {
 
     fn lose(&self, delivery: &Delivery) -> u64 {
         self.topic.crash(delivery);
-        self.progress.closed(order(&delivery.message), None);
+        self.progress.closed(order_of_event(&delivery.message), None);
         self.recorder.elapsed_us()
     }
 
@@ -551,7 +562,7 @@ impl Broker for ShopNetwork {
                     self.state.lock().refusals.insert(identity(delivery), why.clone());
                     return Err(BackendError::Lost(why));
                 }
-                self.progress.closed(order(&delivery.message), Some(delivery.message.version));
+                self.progress.closed(order_of_event(&delivery.message), Some(delivery.message.version));
                 self.state.lock().end_manual_delivery(delivery);
             }
             self.arrivals.notify_waiters();
@@ -571,7 +582,7 @@ impl Broker for ShopNetwork {
             }
             let delay = Duration::from_micros(again_us.saturating_sub(self.recorder.elapsed_us()));
             self.topic.reject(delivery, delay).await?;
-            self.progress.closed(order(&delivery.message), None);
+            self.progress.closed(order_of_event(&delivery.message), None);
             Ok(None)
         })
     }

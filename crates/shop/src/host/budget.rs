@@ -6,12 +6,11 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use lab_runner::runs::Priority;
 use model::shop::Traffic;
 use model::shop::load::Throttle;
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
-
-use lab_runner::runs::Priority;
 
 /// The default rate.
 const FULL_PER_MIN: u64 = Traffic::DEFAULT.orders_per_s * 60;

@@ -12,13 +12,13 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
-use crate::experiments::comparison::{self, RunningComparison};
+use crate::experiments::comparison;
+use crate::experiments::comparison::RunningComparison;
 use crate::host::budget;
 use crate::host::preview::PREVIEWS_MAX;
 use crate::host::shop::Shop;
-use crate::instance::parts::LEASE_MS;
 use crate::state::error::ShopError;
-use crate::state::limits::Limits;
+use crate::state::limits::{LEASE_MS, Limits};
 use crate::state::validation;
 
 /// All shops of a server; cheap to clone.

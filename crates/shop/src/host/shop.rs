@@ -4,6 +4,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use lab_runner::StartError;
+use lab_runner::runs::Priority;
 use model::shop::comparison::{Comparison, Plan, Request};
 use model::shop::load::Throttle;
 use model::shop::scenes::SideSpec;
@@ -29,8 +31,6 @@ use crate::state::limits::Limits;
 use crate::state::switches::Switches;
 use crate::state::tempo::Tempo;
 use crate::state::validation;
-use lab_runner::StartError;
-use lab_runner::runs::Priority;
 
 /// The time between two samples right after a trigger or a switch, so that its effect shows at once.
 const EAGER_SAMPLE_EVERY: Duration = Duration::from_millis(50);
@@ -390,14 +390,14 @@ impl Shop {
     /// The steps of an order, if it belongs to one of the newest triggers, or the feed has lately had it.
     pub fn trace(&self, order: u64) -> Option<Trace> {
         let parts = self.parts();
-        let traced = parts.journal().tracer().trace(order);
-        traced.or_else(|| parts.journal().flow().trace(order))
+        let traced = parts.observer().tracer().trace(order);
+        traced.or_else(|| parts.observer().flow().trace(order))
     }
 
     /// The events and the buyers that wait for the user.
     pub fn held(&self) -> Held {
         Held {
-            events: self.parts().messaging().held().list(),
+            events: self.parts().held_orders().held().list(),
             buyers: self.parts().races().report().map(|race| race.buyers).unwrap_or_default(),
         }
     }
@@ -409,7 +409,7 @@ impl Shop {
 
     pub(crate) fn resend_ongoing_traces(&self) {
         let parts = self.parts();
-        parts.journal().tracer().resend(|action| parts.results().is_ongoing(action));
+        parts.observer().tracer().resend(|action| parts.results().is_ongoing(action));
     }
 
     /// Stops the shop and drops its tables.
@@ -589,9 +589,9 @@ impl Shop {
             let began = tokio::time::Instant::now();
             self.throttle_traffic(&mut claim);
             // Before the sample, so that a result does not overtake its steps.
-            let traces = self.parts().journal().tracer().take_unsent();
+            let traces = self.parts().observer().tracer().take_unsent();
             inner.feed.send_traces(&traces);
-            self.parts().journal().flow().send();
+            self.parts().observer().flow().send();
             inner.feed.sample(|| {
                 self.with_details(self.parts().results().take_unsent(), inner.plays.take_unsent())
             });

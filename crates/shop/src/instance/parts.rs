@@ -3,7 +3,15 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use lab_runner::backends::broker::shop_brokers::topic_name;
+use lab_runner::backends::broker::standing::{MemoryTopic, Topic};
+use lab_runner::backends::store::{BackendError, RunDatabase};
+use lab_runner::context::{ActorContext, StandingSettings};
+use lab_runner::journal::recorder::{QUEUE_MAX, Recorder};
+use lab_runner::runs::StandingEngines;
+use lab_runner::schedule::live::LockWaitSampler;
 use model::journal::event::{Entry, Text};
+use model::shop::PARTITIONS;
 use model::shop::{
     Action, CONSUMERS_MAX, Down, Engines, FrameDetails, NoticeKind, Protection, Protections, RANDOM_FAULTS,
     Routing, Sale, Status, Stock, Traffic,
@@ -14,51 +22,48 @@ use tokio::time::sleep;
 use uuid::Uuid;
 
 use crate::experiments::comparison::Workload;
+use crate::faults::consumer_faults::ConsumerFaults;
 use crate::faults::network::ShopNetwork;
-use crate::faults::wiring::{Tasks, Wiring};
+use crate::faults::relay_faults::RelayFaults;
+use crate::faults::wiring::Wiring;
 use crate::observe::audit::Audit;
-use crate::observe::observer::Journal;
+use crate::observe::observer::Observer;
 use crate::observe::reader::{Reader, interrupted};
 use crate::observe::results::Results;
 use crate::services::connections::{Pool, RECONNECT_EVERY};
-use crate::services::consumer;
 use crate::services::consumer::Consumers;
 use crate::services::orders::OrderService;
 use crate::services::protections::StockLocks;
+use crate::services::protections::outbox::Outbox;
 use crate::services::protections::saga::Saga;
-use crate::services::relay::{Outbox, relay_limit};
+use crate::services::relay::Relay;
+use crate::services::relay::pace::{Pace, relay_limit};
 use crate::state::error::ShopError;
 use crate::state::feed::Feed;
 use crate::state::health::{Health, LOCKS};
 use crate::state::inspector::{INSPECTOR, Inspector, unavailable};
+use crate::state::journal::Journal;
 use crate::state::limits::Limits;
-use crate::state::products::Inventory;
 use crate::state::progress::Progress;
 use crate::state::race::Races;
 use crate::state::schema::query;
+use crate::state::shared::Shared;
 use crate::state::switches::Switches;
+use crate::state::tasks::Tasks;
 use crate::state::tempo::Tempo;
-use crate::state::{schema, switches};
+use crate::state::{actors, schema, switches};
 use crate::traffic::customers::Customers;
 use crate::traffic::intake::Intake;
+use crate::traffic::inventory::Inventory;
+use crate::traffic::storefront::Storefront;
 use crate::triggers::Triggers;
-use crate::triggers::held_orders::Messaging;
+use crate::triggers::held_orders::HeldOrders;
 use crate::triggers::random_faults::RandomFaults;
-use lab_runner::backends::broker::shop_brokers::topic_name;
-use lab_runner::backends::broker::standing::{MemoryTopic, Topic};
-use lab_runner::backends::store::{BackendError, RunDatabase};
-use lab_runner::context::{ActorContext, StandingSettings};
-use lab_runner::journal::recorder::{QUEUE_MAX, Recorder};
-use lab_runner::runs::StandingEngines;
-use lab_runner::schedule::live::LockWaitSampler;
-use model::shop::PARTITIONS;
 
 /// Connections of the order service.
 pub(crate) const SERVICE_CONNECTIONS: u64 = 6;
 /// All connections of a shop: the audit, the relay, the consumers and the service.
 pub(crate) const CONNECTIONS: u64 = 2 + CONSUMERS_MAX + SERVICE_CONNECTIONS;
-/// A lease outlasts the longest payment check.
-pub(crate) const LEASE_MS: u64 = 5_000;
 
 /// A shop's engines and the state that outlasts a reset.
 pub(crate) struct Resources {
@@ -79,11 +84,11 @@ pub(crate) struct Parts {
     wiring: Wiring,
     intake: Arc<Intake>,
     customers: Arc<Customers>,
-    orders: Arc<OrderService>,
+    orders: Arc<Storefront>,
     inventory: Arc<Inventory>,
     locks: Arc<StockLocks>,
     outbox: Arc<Outbox>,
-    messaging: Arc<Messaging>,
+    service: Arc<OrderService>,
     consumers: Arc<Consumers>,
     audit: Arc<Audit>,
     random_faults: Arc<RandomFaults>,
@@ -104,21 +109,22 @@ impl Parts {
     pub(crate) async fn open(resources: &Resources) -> Result<Arc<Self>, ShopError> {
         let (parts, actors) = Self::set_up(resources).await?;
         let (run_database, names) = (resources.engines.run_database.clone(), actor_names());
-        let Wiring { tasks, journal, network, .. } = &parts.wiring;
-        tasks.spawn(journal.clone().read(actors.entries));
+        let Wiring { shared, observer, network, .. } = &parts.wiring;
+        let Shared { tasks, .. } = shared;
+        tasks.spawn(observer.clone().read(actors.entries));
         tasks.spawn(watch_locks(run_database, actors.flights, names, actors.recorder));
         let topic = network.topic.clone();
         tasks.spawn(async move { topic.drive().await });
         tasks.spawn(network.clone().resolve_doubts());
         tasks.spawn(network.clone().requeue_overtaken());
         if let Some(ctx) = actors.relay {
-            tasks.spawn(parts.outbox.clone().relay(ctx));
+            tasks.spawn(parts.relay().run(ctx));
         }
         for (number, ctx) in actors.consumers {
             tasks.spawn(parts.consumers.clone().consume(ctx, number));
         }
         tasks.spawn(parts.audit.clone().run(resources.tempo.clone()));
-        tasks.spawn(parts.messaging.clone().release_abandoned());
+        tasks.spawn(parts.triggers.held_orders().clone().release_abandoned());
         tasks.spawn(parts.consumers.clone().keep_pruning());
         tasks.spawn(parts.customers.clone().run());
         tasks.spawn(parts.random_faults.clone().run(resources.tempo.clone()));
@@ -154,22 +160,22 @@ impl Parts {
         let (relay, consumers) = (contexts.next(), (0..CONSUMERS_MAX).zip(contexts.by_ref()).collect());
         let model::spec::Engines { store, broker, locks } = resources.engine_names.clone();
         let results = Arc::new(Results::new(progress.clone(), resources.switches.clone()));
-        let wiring = Wiring {
+        let shared = Shared {
             limits: resources.limits,
             engines: Engines { store, broker, locks },
+            clock: resources.feed.clock,
             switches: resources.switches.clone(),
             feed: resources.feed.clone(),
-            journal: Arc::new(Journal::new(recorder.clone(), results.clone(), resources.feed.clone())),
-            results,
+            journal: Arc::new(Journal::new(recorder.clone())),
             progress,
             health: Arc::new(Health::new(resources.feed.clone())),
-            breakpoints: Arc::default(),
             races: Arc::default(),
-            network,
             inspector,
             products: Arc::default(),
             tasks: Tasks::default(),
         };
+        let observer = Arc::new(Observer::new(recorder.clone(), results.clone(), resources.feed.clone()));
+        let wiring = Wiring { shared, observer, results, breakpoints: Arc::default(), network };
         let pool = Pool::new(contexts.collect());
         let parts = Self::assemble(wiring, pool, resources.engines.locks.is_some());
         if let Err(error) = parts.inventory.add_first_products().await {
@@ -180,14 +186,16 @@ impl Parts {
 
     /// Builds the parts. Each may use only those before it.
     fn assemble(wiring: Wiring, pool: Pool, has_lock_service: bool) -> Self {
-        let audit = Arc::new(Audit::new(&wiring));
+        let Wiring { shared, observer, results, network, .. } = &wiring;
+        let audit = Arc::new(Audit::new(shared, observer.clone(), results.clone(), network.clone()));
         let inventory = Arc::new(Inventory::new(&wiring, audit.clone()));
-        let locks = Arc::new(StockLocks::new(&wiring, has_lock_service));
-        let outbox = Arc::new(Outbox::new(&wiring, audit.clone()));
-        let messaging = Arc::new(Messaging::new(&wiring, outbox.clone()));
-        let consumers = Arc::new(Consumers::new(&wiring, Saga::new(&wiring, locks.clone())));
-        let orders = OrderService::new(&wiring, pool, inventory.clone(), locks.clone(), messaging.clone());
-        let orders = Arc::new(orders);
+        let locks = Arc::new(StockLocks::new(shared, has_lock_service));
+        let outbox = Arc::new(Outbox::new(shared));
+        let saga = Saga::new(shared, locks.clone());
+        let consumer_faults = Box::new(ConsumerFaults::new(&wiring));
+        let consumers = Arc::new(Consumers::new(shared, saga, network.clone(), consumer_faults));
+        let service = Arc::new(OrderService::new(shared, pool, locks.clone(), outbox.clone()));
+        let orders = Arc::new(Storefront::new(&wiring, service.clone(), inventory.clone()));
         let random_faults = Arc::new(RandomFaults::new(&wiring, orders.clone(), audit.clone()));
         let intake = Arc::new(Intake::new(&wiring, orders.clone(), audit.clone()));
         let customers =
@@ -196,7 +204,7 @@ impl Parts {
             &wiring,
             orders.clone(),
             inventory.clone(),
-            messaging.clone(),
+            outbox.clone(),
             audit.clone(),
             random_faults.clone(),
             customers.clone(),
@@ -209,11 +217,23 @@ impl Parts {
             inventory,
             locks,
             outbox,
-            messaging,
+            service,
             consumers,
             audit,
             random_faults,
             triggers,
+        }
+    }
+
+    fn relay(&self) -> Relay {
+        let Shared { switches, progress, health, .. } = self.wiring.shared.clone();
+        let audit = self.audit.clone();
+        let measured_orders_per_s = Box::new(move || audit.findings().orders_per_s);
+        Relay {
+            pace: Pace { outbox: self.outbox.clone(), switches, progress, measured_orders_per_s },
+            broker: self.wiring.network.clone(),
+            points: Box::new(RelayFaults::new(&self.wiring)),
+            health,
         }
     }
 
@@ -226,20 +246,20 @@ impl Parts {
         &self.intake
     }
 
-    pub(crate) fn orders(&self) -> &OrderService {
+    pub(crate) fn orders(&self) -> &Storefront {
         &self.orders
     }
 
-    pub(crate) fn messaging(&self) -> &Messaging {
-        &self.messaging
+    pub(crate) fn held_orders(&self) -> &HeldOrders {
+        self.triggers.held_orders()
     }
 
     pub(crate) fn audit(&self) -> &Audit {
         &self.audit
     }
 
-    pub(crate) fn journal(&self) -> &Journal {
-        &self.wiring.journal
+    pub(crate) fn observer(&self) -> &Observer {
+        &self.wiring.observer
     }
 
     pub(crate) fn results(&self) -> &Results {
@@ -247,7 +267,7 @@ impl Parts {
     }
 
     pub(crate) fn races(&self) -> &Races {
-        &self.wiring.races
+        &self.wiring.shared.races
     }
 
     pub(crate) fn topic(&self) -> &dyn Topic {
@@ -255,17 +275,18 @@ impl Parts {
     }
 
     pub(crate) fn down(&self) -> Down {
-        self.wiring.health.down()
+        self.wiring.shared.health.down()
     }
 
     /// Whether the shop has had no order and no trigger, and has no background traffic.
     pub(crate) fn is_untouched(&self) -> bool {
-        let Wiring { switches, progress, results, .. } = &self.wiring;
+        let Wiring { shared, results, .. } = &self.wiring;
+        let Shared { switches, progress, .. } = shared;
         switches.traffic().orders_per_s == 0 && progress.last_id() == 0 && !results.has_trigger()
     }
 
     pub(crate) fn tickets_left(&self, sale: &Sale) -> Option<u64> {
-        self.wiring.products.tickets_left(sale)
+        self.wiring.shared.products.tickets_left(sale)
     }
 
     /// Runs a read that ends with the shop, and that a caller who hangs up does not cut off in mid-statement.
@@ -276,7 +297,14 @@ impl Parts {
     where
         F: Future<Output = Result<T, ShopError>> + Send + 'static,
     {
-        self.wiring.tasks.spawn(read(self.triggers.reader())).await.ok().flatten().ok_or_else(interrupted)?
+        self.wiring
+            .shared
+            .tasks
+            .spawn(read(self.triggers.reader()))
+            .await
+            .ok()
+            .flatten()
+            .ok_or_else(interrupted)?
     }
 
     pub(crate) async fn trigger(&self, action: Action) -> Result<u64, ShopError> {
@@ -285,16 +313,17 @@ impl Parts {
 
     /// Writes the shop's settings, health and latest sample into a status.
     pub(crate) fn report(&self, status: &mut Status) {
-        let Wiring { engines, switches, feed, journal, progress, health, products, .. } = &self.wiring;
+        let Wiring { shared, observer, .. } = &self.wiring;
+        let Shared { engines, switches, feed, progress, health, products, .. } = shared;
         // In this order, an idle shop's counters are never older than its audit.
         let findings = self.audit.findings().clone();
         let sample = &mut status.sample;
-        sample.counters = journal.counters();
-        sample.latency = journal.latency();
+        sample.counters = observer.counters();
+        sample.latency = observer.latency();
         status.idle = findings.idle_at == Some(progress.revision());
         status.protections = switches.protections();
         status.traffic = switches.traffic();
-        sample.handling = journal.handling(status.traffic.relay_poll_ms);
+        sample.handling = observer.handling(status.traffic.relay_poll_ms);
         status.throttle = switches.throttle();
         status.engine = engines.clone();
         (status.down, status.random_cut) = health.down_and_random_cut();
@@ -314,7 +343,8 @@ impl Parts {
 
     /// Changes the settings once the operations in flight have ended, and announces the change.
     pub(crate) async fn switch(&self, protections: Protections, traffic: Traffic) -> Result<(), ShopError> {
-        let Wiring { switches, feed, results, health, network, .. } = &self.wiring;
+        let Wiring { shared, results, network, .. } = &self.wiring;
+        let Shared { switches, feed, health, .. } = shared;
         let (old, before) = (switches.traffic(), switches.protections());
         if (protections, traffic.replicas) != (before, old.replicas) {
             self.races().interrupt("A switch ended the race.").await;
@@ -376,14 +406,20 @@ impl Parts {
 
     /// Checks that the database answers.
     pub(crate) async fn ask_database(&self) -> Result<(), ShopError> {
-        self.wiring.inspector.run(query("select 'up' as state", [])).await.map(drop).map_err(unavailable)
+        self.wiring
+            .shared
+            .inspector
+            .run(query("select 'up' as state", []))
+            .await
+            .map(drop)
+            .map_err(unavailable)
     }
 
     /// Restarts the feed for these new parts, and returns the number of the reset's result.
     pub(crate) fn announce_reset(&self, snapshot: impl FnOnce() -> (Status, FrameDetails)) -> u64 {
-        let _work = self.wiring.progress.work();
-        self.journal().flow().between_frames(|| self.wiring.feed.restart(snapshot));
-        let number = self.journal().begin_trigger(&Action::Reset {}, "Reset".into());
+        let _work = self.wiring.shared.progress.work();
+        self.observer().flow().between_frames(|| self.wiring.shared.feed.restart(snapshot));
+        let number = self.observer().begin_trigger(&Action::Reset {}, "Reset".into());
         self.results().finish(number, None);
         number
     }
@@ -397,10 +433,10 @@ impl Parts {
 
     /// Stops every actor and closes the connections. Returns true for the first caller, who must remove the topic.
     pub(crate) async fn stop_actors(&self) -> bool {
-        let is_first = self.wiring.tasks.stop().await;
+        let is_first = self.wiring.shared.tasks.stop().await;
         if is_first {
-            self.orders.close_connections();
-            self.wiring.inspector.close().await;
+            self.service.close_connections();
+            self.wiring.shared.inspector.close().await;
         }
         is_first
     }
@@ -410,7 +446,7 @@ impl Parts {
     }
 
     pub(crate) fn is_closed(&self) -> bool {
-        self.wiring.tasks.are_stopped()
+        self.wiring.shared.tasks.are_stopped()
     }
 }
 
@@ -459,7 +495,7 @@ async fn remove_topic<T>(topic: &dyn Topic, cause: T) -> T {
 
 /// The name behind each connection, in the order of their numbers.
 fn actor_names() -> Vec<Text> {
-    let consumers = (0..CONSUMERS_MAX).map(consumer::actor);
+    let consumers = (0..CONSUMERS_MAX).map(actors::consumer);
     let services = (1..=SERVICE_CONNECTIONS).map(|number| format_smolstr!("service-{number}"));
     ["audit".into(), "relay".into()].into_iter().chain(consumers).chain(services).collect()
 }

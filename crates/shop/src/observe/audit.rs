@@ -1,5 +1,6 @@
 //! Owns what the audit has found in the shop's tables: the totals, each product's level, and the list of findings.
 
+mod broker_gauges;
 mod ledger;
 mod newest_rows;
 mod pages;
@@ -18,9 +19,7 @@ use parking_lot::Mutex;
 use self::ledger::Ledger;
 use self::pages::Pages;
 use self::stock::StockAudit;
-use crate::faults::network::ShopNetwork;
-use crate::faults::wiring::Wiring;
-use crate::observe::observer::Journal;
+use crate::observe::observer::Observer;
 use crate::observe::results::Results;
 use crate::state::error::ShopError;
 use crate::state::feed::Feed;
@@ -29,7 +28,9 @@ use crate::state::inspector::Inspector;
 use crate::state::limits::Limits;
 use crate::state::products::Products;
 use crate::state::progress::{Order, OrderFindings, Progress};
+use crate::state::shared::Shared;
 
+pub(crate) use broker_gauges::BrokerGauges;
 pub(crate) use reopening::Reopened;
 pub(crate) use stock::Level;
 
@@ -79,19 +80,23 @@ pub(crate) struct Audit {
     pruning: tokio::sync::Mutex<()>,
     limits: Limits,
     inspector: Arc<Inspector>,
-    network: Arc<ShopNetwork>,
+    broker: Arc<dyn BrokerGauges>,
     products: Arc<Products>,
     progress: Arc<Progress>,
     health: Arc<Health>,
-    journal: Arc<Journal>,
+    observer: Arc<Observer>,
     results: Arc<Results>,
     feed: Arc<Feed>,
 }
 
 impl Audit {
-    pub(crate) fn new(wiring: &Wiring) -> Self {
-        let Wiring { limits, inspector, network, products, progress, health, journal, results, feed, .. } =
-            wiring.clone();
+    pub(crate) fn new(
+        shared: &Shared,
+        observer: Arc<Observer>,
+        results: Arc<Results>,
+        broker: Arc<dyn BrokerGauges>,
+    ) -> Self {
+        let Shared { limits, inspector, products, progress, health, feed, .. } = shared.clone();
         let (findings, stock, ledger) = Default::default();
         Self {
             findings,
@@ -100,11 +105,11 @@ impl Audit {
             pruning: Default::default(),
             limits,
             inspector,
-            network,
+            broker,
             products,
             progress,
             health,
-            journal,
+            observer,
             results,
             feed,
         }
@@ -129,8 +134,8 @@ impl Audit {
     }
 
     pub(crate) fn pages(&self) -> Pages<'_> {
-        let Self { inspector, network, products, progress, stock, .. } = self;
-        Pages { inspector, network, products, progress, stock }
+        let Self { inspector, broker, products, progress, stock, .. } = self;
+        Pages { inspector, broker: &**broker, products, progress, stock }
     }
 
     /// One product's level now.

@@ -7,7 +7,7 @@ use model::journal::manual::InFlightActionKind;
 use model::shop::{AnomalyKind, Evidence, Excerpt, Protection, Setting};
 use smol_str::format_smolstr;
 
-use crate::services::orders::SERVICE_ACTOR;
+use crate::state::actors::SERVICE_ACTOR;
 use crate::state::marks::Mark;
 use crate::state::schema::{LAST_VERSION, event_id, order_name, order_of};
 

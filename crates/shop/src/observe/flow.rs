@@ -9,8 +9,8 @@ use model::journal::event::Entry;
 use model::shop::{AnomalyKind, Counters, FlowMark, FlowTables, MarkKind, StepKind, Trace, TraceStep};
 
 use self::selection::Selection;
-use crate::observe::tracer::steps::{Steps, consumer_of, version_of};
-use crate::services::orders::SERVICE_ACTOR;
+use crate::observe::tracer::steps::{Steps, version_of};
+use crate::state::actors::{SERVICE_ACTOR, consumer_of};
 use crate::state::feed::Feed;
 use crate::state::schema::order_of;
 

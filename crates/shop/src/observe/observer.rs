@@ -1,9 +1,10 @@
-//! Writes a shop's journal, and reads it into the counters, flow, traces and evidence that the feed shows.
+//! Reads a shop's journal into the counters, flow, traces and evidence that the feed shows.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::journal::event::{Entry, Event, RowRef, Sql, Text};
+use lab_runner::journal::recorder::{QUEUE_MAX, Recorder};
+use model::journal::event::Entry;
 use model::shop::{Action, Counters, Latency, NoticeKind};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, watch};
@@ -16,17 +17,13 @@ use crate::observe::results::Results;
 use crate::observe::tally::Tally;
 use crate::observe::timings::Timings;
 use crate::observe::tracer::Tracer;
-use crate::services::orders::actor;
 use crate::state::feed::Feed;
-use crate::state::marks::Mark;
-use crate::state::schema::order_name;
-use lab_runner::journal::recorder::{Draft, QUEUE_MAX, Recorder};
 
 /// Entries are read in batches this far apart: waking for each would cost more than reading it.
 const READ_EVERY: Duration = Duration::from_millis(2);
 
-/// One shop's journal. Entries are dropped once they have been read.
-pub(crate) struct Journal {
+/// The reading end of one shop's journal. Entries are dropped once they have been read.
+pub(crate) struct Observer {
     recorder: Recorder,
     meter: Mutex<Meter>,
     timings: Mutex<Timings>,
@@ -41,7 +38,7 @@ pub(crate) struct Journal {
     feed: Arc<Feed>,
 }
 
-impl Journal {
+impl Observer {
     pub(crate) fn new(recorder: Recorder, results: Arc<Results>, feed: Arc<Feed>) -> Self {
         let (meter, timings, tally, tracer, evidence, last_read) = Default::default();
         let flow = Mutex::new(Flow::new(feed.clone(), recorder.elapsed_us()));
@@ -51,44 +48,6 @@ impl Journal {
     /// The time on the journal's clock.
     pub(crate) fn now_us(&self) -> u64 {
         self.recorder.elapsed_us()
-    }
-
-    /// Records an event of an order's request that needs no connection.
-    pub(crate) async fn note(&self, order: u64, began_us: Option<u64>, event: Event) {
-        self.write(order, Draft { began_us, ..Draft::of_run(0, event) }).await;
-    }
-
-    /// Records the start of a request, with its replica if there are several.
-    pub(crate) async fn begin_request(&self, order: u64, row: RowRef, replica: Option<u8>) {
-        let raw = replica.map(|replica| Mark::Routed { replica }.draft().raw).unwrap_or_default();
-        let began = Event::OperationBegan { row, quantity: 1, to: None };
-        self.write(order, Draft { raw, ..Draft::of_run(0, began) }).await;
-    }
-
-    pub(crate) async fn mark(&self, order: u64, mark: Mark) {
-        self.write(order, mark.draft()).await;
-    }
-
-    /// Records a statement about an order that runs outside the order service and the consumers.
-    pub(crate) async fn mark_statement(&self, order: u64, mark: Mark, sql: Sql) {
-        let (actor, operation) = (Some("client".into()), Some(order_name(order)));
-        // The write fails only when the shop stops.
-        let _ = self.recorder.write(Draft { actor, operation, sql: vec![sql], ..mark.draft() }).await;
-    }
-
-    async fn write(&self, order: u64, draft: Draft) {
-        let (actor, operation) = (Some(actor(order)), Some(order_name(order)));
-        // The write fails only when the shop stops.
-        let _ = self.recorder.write(Draft { actor, operation, ..draft }).await;
-    }
-
-    /// Records a consumer's step that needs no connection.
-    pub(crate) async fn mark_event(&self, consumer: Text, event: Text, mark: Mark) {
-        // The write fails only when the shop stops.
-        let _ = self
-            .recorder
-            .write(Draft { actor: Some(consumer), operation: Some(event), ..mark.draft() })
-            .await;
     }
 
     /// Counts something that has no entry of its own.
@@ -167,9 +126,9 @@ impl Journal {
     }
 
     /// Reads the entries for as long as the shop runs.
-    pub(crate) async fn read(self: Arc<Self>, mut journal: mpsc::Receiver<Entry>) {
+    pub(crate) async fn read(self: Arc<Self>, mut observer: mpsc::Receiver<Entry>) {
         let mut entries = Vec::new();
-        while journal.recv_many(&mut entries, QUEUE_MAX).await > 0 {
+        while observer.recv_many(&mut entries, QUEUE_MAX).await > 0 {
             let last = entries.last().map_or(0, |entry| entry.seq);
             let notices = self.measure(&entries);
             self.results.count(&entries);

@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use lab_runner::backends::store::Custom;
+use lab_runner::context::integer;
 use model::journal::event::Record;
 use model::shop::{
     AnomalyKind, Check, OrderView, Query, READ_WAIT_MS_MAX, READS_MAX, Rows, TABLE_ROWS_MAX, TableRow,
@@ -10,14 +12,12 @@ use model::shop::{
 use tokio::sync::{Mutex, Semaphore, SemaphorePermit};
 use tokio::time::{Instant, sleep};
 
-use crate::faults::wiring::Wiring;
 use crate::state::error::ShopError;
 use crate::state::health::Health;
 use crate::state::inspector::{Inspector, unavailable};
 use crate::state::progress::Progress;
 use crate::state::schema::{count, query};
-use lab_runner::backends::store::Custom;
-use lab_runner::context::integer;
+use crate::state::shared::Shared;
 
 /// How often a waiting read looks at the view.
 const VIEW_LOOK_EVERY: Duration = Duration::from_millis(50);
@@ -47,8 +47,8 @@ pub(crate) fn interrupted() -> ShopError {
 }
 
 impl Reader {
-    pub(crate) fn new(wiring: &Wiring) -> Self {
-        let Wiring { inspector, health, progress, .. } = wiring.clone();
+    pub(crate) fn new(shared: &Shared) -> Self {
+        let Shared { inspector, health, progress, .. } = shared.clone();
         Self { places: Semaphore::new(READS_MAX), scanning: Mutex::default(), inspector, health, progress }
     }
 

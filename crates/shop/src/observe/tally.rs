@@ -8,7 +8,7 @@ use model::journal::event::{Entry, Event, Outcome, Refusal, Value};
 use model::shop::comparison::{CURVE_STEP_MS, Measurement, Plan, Source};
 use model::shop::{Sample, Status};
 
-use crate::observe::tracer::steps::consumer_of;
+use crate::state::actors::consumer_of;
 
 /// The measured time is cut into this many slices. The spread of their values gives the standard error.
 const SLICES: u64 = 6;

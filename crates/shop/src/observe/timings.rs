@@ -6,8 +6,8 @@ use model::journal::event::{Effect, Entry, Event};
 use model::shop::Latency;
 use model::spec::names::ORDERS;
 
-use crate::observe::tracer::steps::{consumer_of, version_of};
-use crate::services::orders::SERVICE_ACTOR;
+use crate::observe::tracer::steps::version_of;
+use crate::state::actors::{SERVICE_ACTOR, consumer_of};
 use crate::state::schema::order_of;
 
 /// Percentiles are taken over this stretch before the newest time, in microseconds, so that a change soon shows.

@@ -4,11 +4,12 @@ use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 use std::time::Duration;
 
+use lab_runner::context::{ActorContext, Halt};
 use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::sleep;
 
-use lab_runner::context::{ActorContext, Halt};
+use crate::state::switches::{Pinned, Switches};
 
 /// The wait between two tries to reach an engine. An actor tries for as long as its shop runs.
 pub(crate) const RECONNECT_EVERY: Duration = Duration::from_millis(200);
@@ -37,10 +38,20 @@ impl Pool {
         Self { free, idle: Arc::new(Mutex::new(contexts)), entrance: ().into() }
     }
 
-    /// Lets new operations wait for a context one at a time, so that those in progress go first. An order that had read
-    /// the stock and then waited behind a full queue would almost always meet a conflict.
-    pub(crate) async fn wait_for_turn(&self) -> tokio::sync::MutexGuard<'_, ()> {
-        self.entrance.lock().await
+    /// Waits for a connection, and pins the protections for one operation on it.
+    pub(super) async fn start_operation(&self, switches: &Switches) -> (Pinned, Worker) {
+        // New operations wait one at a time, so that those in progress go first. An order that had read the stock and
+        // then waited behind a full queue would almost always meet a conflict.
+        let _turn = self.entrance.lock().await;
+        loop {
+            let pinned = switches.pin_service().await;
+            tokio::select! {
+                biased;
+                worker = self.borrow() => return (pinned, worker),
+                // Unpin, and let the switch go first. Otherwise it would have to wait for the whole queue.
+                () = switches.until_service_switch_waits() => {}
+            }
+        }
     }
 
     pub(crate) async fn borrow(&self) -> Worker {

@@ -1,152 +1,75 @@
-//! Takes an order from its request to its last version: placed, paid and shipped, or placed and cancelled.
+//! The order service. It takes an order from its request to its last version: placed, paid and shipped, or placed and
+//! cancelled. Each version commits in a transaction of its own, and has one event.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
-use model::journal::event::{Effect, Event, Message, Outcome, Reason, Text};
-use model::shop::{Compensation, Engines, HOT_PRODUCT, OrderPlaced, OrderRequest, Process, Publishing};
+use lab_runner::context::{ActorContext, Halt, Isolation, integer};
+use model::journal::event::{Effect, Message, Value};
+use model::shop::{Compensation, Engines, OrderPlaced, Publishing, Stock};
 use model::spec::dice::NamedRng;
 use model::spec::names::ORDERS;
-use smol_str::format_smolstr;
+use model::spec::retry::{Policy, Retry};
 use tokio::time::sleep;
-use uuid::Uuid;
 
-use super::placement::{Overlap, Placement};
-use crate::faults::breakpoints::{Breakpoints, Point};
-use crate::faults::wiring::{Tasks, Wiring};
-use crate::observe::observer::Journal;
-use crate::observe::results::Results;
-use crate::services::connections::{Pool, Worker, recover};
-use crate::services::protections::{StockLocks, replica_of};
+use crate::services::connections::{Pool, recover};
+use crate::services::placement::{Attempt, Placement};
+use crate::services::points::{Fate, OrderPoints};
+use crate::services::protections::outbox::Outbox;
+use crate::services::protections::{StockLocks, idempotency_key, replica_of};
+use crate::services::request::{Course, Request};
+use crate::services::stock::Write;
+use crate::services::{protections, stock};
+use crate::state::actors;
 use crate::state::error::ShopError;
 use crate::state::health::Health;
+use crate::state::journal::Journal;
 use crate::state::marks::Mark;
-use crate::state::products::{Inventory, Product, Products, REGULAR};
-use crate::state::progress::{Progress, TargetedFault};
-use crate::state::race::Races;
+use crate::state::progress::Progress;
 use crate::state::schema::{
-    CANCELLED, LAST_VERSION, STATUSES, event_id, locking, order_name, row, status, stored, text,
+    CANCELLED, PAID, PLACED, SHIPPED, event, locking, order_name, query, row, stored, text,
 };
-use crate::state::switches::{Pinned, Switches};
-use crate::triggers::held_orders::Messaging;
-use lab_runner::context::{ActorContext, Halt, Isolation, fields, integer};
+use crate::state::shared::Shared;
+use crate::state::switches::Switches;
+use crate::state::tasks::Tasks;
 
-/// The time from one version of an order to the next.
-const NEXT_VERSION: Duration = Duration::from_millis(150);
-/// The time between the versions of an order that a trigger has placed, whose effect should show at once.
-const NEXT_VERSION_AIMED: Duration = Duration::from_millis(20);
-/// The actors of the order service are named after the order that they work on.
-pub(crate) const SERVICE_ACTOR: &str = "request-";
-
-/// One request for one unit.
-#[derive(Clone)]
-pub(crate) struct Request {
-    pub body: OrderRequest,
-    pub key: Option<String>,
-    pub product: Arc<Product>,
-    pub payment_check: Duration,
-    /// Why the product was not on sale when the request arrived. A retry still gets its stored response.
-    pub not_on_sale: Option<&'static str>,
-    pub aim: Option<TargetedFault>,
-    pub overlap: Option<Arc<Overlap>>,
-    /// The trigger that sends the request.
-    pub action: Option<u64>,
-    /// The order's id, if the trigger has allotted it to set a breakpoint.
-    pub id: Option<u64>,
-    /// The client's number in a burst. Clients go to the replicas in turn, and other orders by their ids.
-    pub client: Option<u64>,
-    pub sender: Sender,
-}
-
-/// The source of a request.
-#[derive(Clone, Copy)]
-pub(crate) enum Sender {
-    /// A caller, a trigger or a scene.
-    Caller,
-    /// A background customer, who may have sent it before.
-    Customer(Option<Resend>),
-}
-
-/// Says that a request repeats one that had no response in time.
-#[derive(Clone, Copy)]
-pub(crate) struct Resend {
-    pub after_ms: u32,
-}
-
-pub(crate) fn actor(order: u64) -> Text {
-    format_smolstr!("{SERVICE_ACTOR}{order}")
-}
-
-/// The event of an order's version.
-pub(crate) fn event(order: u64, version: u64, status: &str) -> Message {
-    let body = fields([("status", text(status))]);
-    Message { id: event_id(order, version), key: order_name(order), version, body }
-}
+/// The retries after a fenced write, a lease that was not granted, or an error of the database. Optimistic locking takes
+/// its retries from the shop's settings instead.
+const RETRY: Retry = Retry { policy: Policy::ExponentialJitter, attempts_max: 12, base_ms: 5 };
+/// The attempts of an order for a ticket. Each conflict means that another ticket was sold, so a buyer gets one or
+/// "sold out" long before.
+const TICKET_ATTEMPTS_MAX: u64 = 1_000;
+/// The longest wait before a retry.
+const RETRY_WAIT_MAX: Duration = Duration::from_millis(200);
 
 /// The order service of one shop.
 pub(crate) struct OrderService {
-    /// Every shop has the same seed, so that both sides of a scene order the same product.
-    pub dice: NamedRng,
-    /// Keeps the shop's own idempotency keys apart from those of callers.
-    key_prefix: u64,
-    has_repeatable_keys: AtomicBool,
-    last_number: AtomicU64,
-    pub pool: Pool,
-    inventory: Arc<Inventory>,
-    pub locks: Arc<StockLocks>,
-    pub messaging: Arc<Messaging>,
-    pub engines: Engines,
-    products: Arc<Products>,
-    pub switches: Arc<Switches>,
+    pub(super) pool: Pool,
+    pub(super) locks: Arc<StockLocks>,
+    outbox: Arc<Outbox>,
+    /// The jitter of retries.
+    dice: NamedRng,
+    pub(super) engines: Engines,
+    pub(super) switches: Arc<Switches>,
+    pub(super) journal: Arc<Journal>,
     progress: Arc<Progress>,
-    pub health: Arc<Health>,
-    pub breakpoints: Arc<Breakpoints>,
-    races: Arc<Races>,
-    pub journal: Arc<Journal>,
-    results: Arc<Results>,
+    health: Arc<Health>,
     tasks: Tasks,
 }
 
 impl OrderService {
-    pub(crate) fn new(
-        wiring: &Wiring,
-        pool: Pool,
-        inventory: Arc<Inventory>,
-        locks: Arc<StockLocks>,
-        messaging: Arc<Messaging>,
-    ) -> Self {
-        let Wiring {
-            engines,
-            products,
-            switches,
-            progress,
-            health,
-            breakpoints,
-            races,
-            journal,
-            results,
-            tasks,
-            ..
-        } = wiring.clone();
+    pub(crate) fn new(shared: &Shared, pool: Pool, locks: Arc<StockLocks>, outbox: Arc<Outbox>) -> Self {
+        let Shared { engines, switches, journal, progress, health, tasks, .. } = shared.clone();
         Self {
-            dice: NamedRng::new(0),
-            key_prefix: Uuid::now_v7().as_u64_pair().1 & 0xffff,
-            has_repeatable_keys: AtomicBool::new(false),
-            last_number: AtomicU64::new(0),
             pool,
-            inventory,
             locks,
-            messaging,
+            outbox,
+            dice: NamedRng::new(0),
             engines,
-            products,
             switches,
+            journal,
             progress,
             health,
-            breakpoints,
-            races,
-            journal,
-            results,
             tasks,
         }
     }
@@ -155,240 +78,249 @@ impl OrderService {
         self.pool.close();
     }
 
-    fn next_number(&self) -> u64 {
-        self.last_number.fetch_add(1, Ordering::Relaxed) + 1
-    }
-
-    /// Makes the shop's own keys short, and the same in every run. This suits only a small shop without callers.
-    pub(crate) fn use_repeatable_keys(&self) {
-        self.has_repeatable_keys.store(true, Ordering::Relaxed);
-    }
-
-    fn new_key(&self) -> String {
-        if self.has_repeatable_keys.load(Ordering::Relaxed) {
-            // An odd factor scatters the first 65,536 numbers without a collision.
-            return format!("key-{:04x}", self.next_number().wrapping_mul(0x9e37) & 0xffff);
-        }
-        format!("key-{:04x}-{}", self.key_prefix, self.next_number())
-    }
-
-    /// A regular product for an order that names none: in `hot_share` percent of all cases the hot one.
-    async fn pick_product(&self, hot_share: u64) -> Result<Arc<Product>, ShopError> {
-        let (number, products) = (self.next_number().to_string(), REGULAR.len() as u64);
-        // The even draw gives the hot product its usual share, so only the rest of `hot_share` is added.
-        let added = (hot_share * products).saturating_sub(100);
-        let is_hot = added > 0 && self.dice.below(&["hot", &number], 100 * (products - 1)) < added;
-        let even = usize::try_from(self.dice.below(&["product", &number], products)).unwrap_or(0);
-        let (before, from_draw) = REGULAR.split_at(if is_hot { HOT_PRODUCT } else { even });
-        let free = from_draw.iter().chain(before).find(|name| !self.races.reserves(name));
-        self.inventory.regular_product(free.unwrap_or(&from_draw[0])).await
-    }
-
-    /// A request with a key of its own, for one product or for any regular one.
-    pub(crate) async fn own_request(&self, product: Option<&str>) -> Result<Request, ShopError> {
-        let body = OrderRequest { product: product.map(str::to_owned), customer: None };
-        self.request(body, Some(self.new_key())).await
-    }
-
-    /// The request of a background customer.
-    pub(crate) async fn background_request(&self) -> Result<Request, ShopError> {
-        let key = self.new_key();
-        let product = self.pick_product(self.switches.traffic().hot_share).await?;
-        let request = self.request_for(product, OrderRequest::default(), Some(key));
-        Ok(Request { sender: Sender::Customer(None), ..request })
-    }
-
-    /// Has a request's payment declined and its unit returned, even while the saga is off. The request must be placed.
-    pub(crate) fn decline_with_saga(&self, request: &mut Request) {
-        request.aim = Some(TargetedFault::DeclinePayment);
-        let id = self.progress.begin(request.aim);
-        self.progress.begin_saga(id);
-        request.id = Some(id);
-    }
-
-    /// Resolves the product of a request.
-    pub(crate) async fn request(
-        &self,
-        body: OrderRequest,
-        key: Option<String>,
-    ) -> Result<Request, ShopError> {
-        let product = match &body.product {
-            Some(name) => self.products.named(name)?,
-            None => self.pick_product(0).await?,
-        };
-        Ok(self.request_for(product, body, key))
-    }
-
-    fn request_for(&self, product: Arc<Product>, body: OrderRequest, key: Option<String>) -> Request {
-        let check = self.inventory.payment_check(&product);
-        let (payment_check, not_on_sale) = (check.unwrap_or_default(), check.err());
-        Request {
-            body,
-            key,
-            product,
-            payment_check,
-            not_on_sale,
-            aim: None,
-            overlap: None,
-            action: None,
-            id: None,
-            client: None,
-            sender: Sender::Caller,
-        }
-    }
-
-    /// Waits for a connection, and pins the protections for one operation on it. An operation that still waits lets a
-    /// switch go first; otherwise the switch would have to wait for the whole queue.
-    pub(super) async fn start_operation(&self) -> (Pinned, Worker) {
-        let _turn = self.pool.wait_for_turn().await;
-        loop {
-            let pinned = self.switches.pin_service().await;
-            tokio::select! {
-                biased;
-                worker = self.pool.borrow() => return (pinned, worker),
-                () = self.switches.until_service_switch_waits() => {}
-            }
-        }
-    }
-
-    /// Places one order for the trigger `action`, with a fault aimed at it, and returns the order's id.
-    pub(crate) async fn aim(
-        self: &Arc<Self>,
-        action: u64,
-        aim: Option<TargetedFault>,
-    ) -> Result<u64, ShopError> {
-        Ok(self.order(&Request { aim, action: Some(action), ..self.own_request(None).await? }).await?.id)
-    }
-
-    /// Places an order, whose later versions follow in the background.
-    pub(crate) async fn order(self: &Arc<Self>, request: &Request) -> Result<OrderPlaced, ShopError> {
-        let began_us = self.journal.now_us();
-        let _no_restock = request.product.orders.read().await;
-        self.respond(request, began_us).await
-    }
-
-    /// Places an order for a caller that already holds [`Product::orders`].
-    pub(crate) async fn place(self: &Arc<Self>, request: &Request) -> Result<OrderPlaced, ShopError> {
-        self.respond(request, self.journal.now_us()).await
-    }
-
-    async fn respond(self: &Arc<Self>, request: &Request, began_us: u64) -> Result<OrderPlaced, ShopError> {
-        let id = request.id.unwrap_or_else(|| self.progress.begin(request.aim));
-        let row = request.product.row.clone();
-        if let Some(action) = request.action {
-            self.messaging.held().assign(action, id);
-            self.results.add_own(action, id);
-        } else if request.product.is_ticket && request.not_on_sale.is_none() {
-            self.results.add_to_sale(&row.key, id);
-        }
+    /// Answers a request as soon as its order is placed. The later versions follow in the background.
+    pub(crate) async fn respond(self: &Arc<Self>, request: &Request<'_>) -> Result<OrderPlaced, ShopError> {
         let replicas = self.switches.traffic().replicas;
-        let replica = (replicas > 1).then(|| replica_of(request.client.unwrap_or(id), replicas));
-        self.journal.begin_request(id, row, replica).await;
-        if let Sender::Customer(Some(Resend { after_ms })) = request.sender {
-            self.progress.note_resend(id, after_ms);
-            self.journal.mark(id, Mark::Resent { after_ms }).await;
-        }
-        let result = match self.admit(request) {
-            Ok(()) => self.commit_order(request, id).await,
+        let replica = if replicas > 1 { Some(replica_of(request.client, replicas)) } else { None };
+        self.journal.begin_request(request.id, request.product.row.clone(), replica).await;
+
+        let response = match self.admit(request).await {
+            Ok(()) => self.place(request).await,
             Err(refusal) => {
-                self.progress.end_placing(id, false);
+                self.progress.end_placing(request.id, false);
                 Err(refusal)
             }
         };
-        let outcome = match &result {
-            Ok(_) => Outcome::Done,
-            Err(ShopError::SoldOut(_)) => Outcome::Refused(Reason::SoldOut),
-            Err(ShopError::OutOfRetries(_)) => Outcome::Refused(Reason::GaveUp),
-            Err(_) => Outcome::Refused(Reason::EngineRefused),
-        };
-        self.journal.note(id, Some(began_us), Event::OperationEnded { outcome }).await;
-        result
+        self.journal.end_request(request.id, request.arrived_us, &response).await;
+        response
     }
 
-    /// Refuses a request before its first attempt.
-    fn admit(&self, request: &Request) -> Result<(), ShopError> {
-        if request.aim == Some(TargetedFault::Outage) {
-            self.health.check_database()?;
-        }
-        // The whole class may queue for a ticket.
+    /// Refuses a request before its first attempt if the queue of its product is full.
+    async fn admit(&self, request: &Request<'_>) -> Result<(), ShopError> {
+        request.points.on_arrival().await?;
+        // A whole class may queue for a ticket.
         if request.product.is_ticket {
             return Ok(());
         }
         self.locks.writers().check_room(&request.product.row.key)
     }
 
-    async fn commit_order(self: &Arc<Self>, request: &Request, id: u64) -> Result<OrderPlaced, ShopError> {
-        let mut placement = Placement::start(self, request, id).await;
-        let result = placement.run().await;
-        let is_placed = result.as_ref().is_ok_and(|placed| !placed.replayed);
-        if request.aim == Some(TargetedFault::DeclinePayment)
-            && placement.protections.compensation == Compensation::Saga
-        {
+    /// Commits the order's first version, and passes its event on.
+    async fn place(self: &Arc<Self>, request: &Request<'_>) -> Result<OrderPlaced, ShopError> {
+        let id = request.id;
+        let mut order = Placement::start(self, request).await;
+        let response = self.attempt_until_answered(&mut order).await;
+        order.release_permit();
+
+        let is_new_order = response.as_ref().is_ok_and(|placed| !placed.replayed);
+        if request.course == Course::PaymentDeclined && order.protections.compensation == Compensation::Saga {
             self.progress.begin_saga(id);
         }
-        self.progress.end_placing(id, is_placed);
-        if is_placed {
-            self.health.note_commit();
-            let publishing = placement.protections.publishing;
-            self.messaging
-                .after_commit(placement.ctx().await, id, &event(id, 1, status(1)), publishing)
-                .await;
-            let pause = if request.aim.is_some() { NEXT_VERSION_AIMED } else { NEXT_VERSION };
-            self.tasks.spawn(self.clone().advance(id, pause));
+        self.progress.end_placing(id, is_new_order);
+        if !is_new_order {
+            return response;
         }
-        result
+
+        self.health.note_commit();
+        let placed = event(id, 1, PLACED);
+        let publishing = order.protections.publishing;
+        let ctx = order.ctx().await;
+        if request.points.before_publish(ctx, &placed).await == Fate::GoesOn {
+            self.pass_on(ctx, id, &placed, publishing, &*request.points).await;
+        }
+        let points = request.points.clone();
+        self.tasks.spawn(self.clone().advance(id, request.course, request.between_versions, points));
+        response
     }
 
-    async fn advance(self: Arc<Self>, order: u64, pause: Duration) {
-        let is_declined = self.progress.take_fault(order, TargetedFault::DeclinePayment);
-        let end = if self.progress.take_fault(order, TargetedFault::StayPaid) { 2 } else { STATUSES.len() };
-        let statuses = if is_declined { &[CANCELLED] } else { &STATUSES[1..end] };
+    /// Tries the order's first transaction until it has committed, or the request must be refused.
+    async fn attempt_until_answered(&self, order: &mut Placement<'_>) -> Result<OrderPlaced, ShopError> {
+        // A retry of an earlier request gets the earlier response, and orders nothing.
+        if let Some(response) = idempotency_key::stored_response(order).await {
+            return response;
+        }
+        let request = order.request;
+        if let Some(sentence) = request.not_on_sale {
+            return Err(ShopError::SoldOut(sentence.into()));
+        }
+
+        let mut outcome = self.attempt(order).await;
+        while matches!(outcome, Attempt::Conflict)
+            && let Some(wait) = self.wait_before_retry(order)
+        {
+            order.retry_after(wait).await;
+            outcome = self.attempt(order).await;
+        }
+
+        let product = request.product.row.key.to_string();
+        let refusal = match outcome {
+            Attempt::Placed => return Ok(OrderPlaced { id: request.id, product, replayed: false }),
+            Attempt::Failed(error) => return Err(error),
+            Attempt::SoldOut if request.product.is_ticket => {
+                ShopError::SoldOut("The tickets are sold out.".into())
+            }
+            Attempt::SoldOut => ShopError::SoldOut(format!("{product} is sold out.")),
+            Attempt::Conflict | Attempt::KeyTaken => ShopError::OutOfRetries(format!(
+                "The order for {product} failed in each of {} attempts; try again.",
+                order.attempt
+            )),
+        };
+        // A concurrent request with the same key may have taken the last unit.
+        idempotency_key::stored_response(order).await.unwrap_or(Err(refusal))
+    }
+
+    /// Makes one attempt. The stock's protection reads the stock in its own way, and then calls [`commit_order`].
+    async fn attempt(&self, order: &mut Placement<'_>) -> Attempt {
+        let halt = match protections::buy(order, &self.locks).await {
+            Ok(outcome) => return outcome,
+            Err(halt) => halt,
+        };
+        let full_disk = self.health.note_failed_write(&halt);
+        recover(order.ctx().await, &halt).await;
+
+        // The answer to a commit can be lost, so only the table knows whether the order exists.
+        let id = order.request.id;
+        let select = query("select id from orders where id = $1", [integer(id)]);
+        let found = order.look_up(row(ORDERS, order_name(id)), select).await;
+        if !found.records.is_empty() {
+            return Attempt::Placed;
+        }
+        match full_disk {
+            Some(error) => Attempt::Failed(error),
+            None => Attempt::Conflict,
+        }
+    }
+
+    /// The wait before the order's next attempt; `None` if it has used up its attempts.
+    fn wait_before_retry(&self, order: &Placement<'_>) -> Option<Duration> {
+        let mut retry = RETRY;
+        if order.protections.stock == Stock::Optimistic {
+            let settings = self.switches.traffic();
+            retry = Retry {
+                policy: settings.backoff.into(),
+                attempts_max: settings.attempts,
+                base_ms: settings.backoff_ms,
+            };
+        }
+        if order.request.product.is_ticket {
+            retry.attempts_max = TICKET_ATTEMPTS_MAX;
+        }
+        let draw = ["retry", &order_name(order.request.id), &order.attempt.to_string()];
+        let wait_us = retry.wait_us(order.attempt, &self.dice, &draw)?;
+        Some(Duration::from_micros(wait_us).min(RETRY_WAIT_MAX))
+    }
+
+    /// Commits the versions after "placed", and passes their events on.
+    async fn advance(
+        self: Arc<Self>,
+        id: u64,
+        course: Course,
+        pause: Duration,
+        points: Arc<dyn OrderPoints>,
+    ) {
+        let statuses: &[&str] = match course {
+            Course::PaidAndShipped => &[PAID, SHIPPED],
+            Course::StaysPaid => &[PAID],
+            Course::PaymentDeclined => &[CANCELLED],
+        };
         for (version, status) in (2..).zip(statuses) {
             sleep(pause).await;
-            self.breakpoints.pass(order, Point::BeforeVersion(version)).await;
-            let event = event(order, version, status);
-            let (pinned, mut ctx) = self.start_operation().await;
-            if is_declined {
-                self.journal.mark(order, Mark::PaymentDeclined).await;
+            points.before_version(version).await;
+            let (pinned, mut ctx) = self.pool.start_operation(&self.switches).await;
+            if course == Course::PaymentDeclined {
+                self.journal.mark(id, Mark::PaymentDeclined).await;
             }
+
+            let event = event(id, version, status);
             let publishing = pinned.protections.publishing;
-            ctx.work_as(actor(order), event_id(order, version), 1);
-            while let Err(halt) = self.write_version(&mut ctx, order, &event, publishing).await {
+            ctx.work_as(actors::request(id), event.id.clone(), 1);
+            while let Err(halt) = self.commit_version(&mut ctx, id, &event, publishing).await {
                 self.health.note_failed_write(&halt);
                 recover(&mut ctx, &halt).await;
             }
-            if version < LAST_VERSION || !self.progress.take_fault(order, TargetedFault::CrashService) {
-                self.messaging.after_commit(&mut ctx, order, &event, publishing).await;
-                continue;
+
+            match points.before_publish(&mut ctx, &event).await {
+                Fate::GoesOn => self.pass_on(&mut ctx, id, &event, publishing, &*points).await,
+                Fate::Interrupted => {
+                    drop((ctx, pinned));
+                    points.until_restarted().await;
+                }
             }
-            if let Err(halt) = ctx.crash_before("publish").await {
-                recover(&mut ctx, &halt).await;
-            }
-            drop((ctx, pinned));
-            let text = format!("The order service crashed after committing order {order} as shipped.");
-            self.health.restart(Process::Service, text).await;
         }
-        self.progress.finish(order);
+        self.progress.finish(id);
     }
 
-    /// Commits an order's next version. The call may be repeated after a commit whose answer was lost.
-    async fn write_version(
+    /// Commits an order's next version with its event. The call may be repeated after a commit whose answer was lost.
+    async fn commit_version(
         &self,
         ctx: &mut ActorContext,
-        order: u64,
+        id: u64,
         event: &Message,
         publishing: Publishing,
     ) -> Result<(), Halt> {
-        let row = row(ORDERS, order_name(order));
+        let row = row(ORDERS, order_name(id));
         let update = "update orders set status = $1, version = $2 \
                       where id = $3 and version < $2 and status <> 'cancelled' returning *";
-        let update =
-            locking(&row, update, [text(event.text("status")), integer(event.version), integer(order)]);
+        let update = locking(&row, update, [text(event.text("status")), integer(event.version), integer(id)]);
+
         ctx.begin(Isolation::Standard).await?;
-        let written = ctx.run_sql("change", update, |answer| stored(row, Effect::Updated, answer)).await?;
-        if !written.records.is_empty() {
-            self.messaging.before_commit(ctx, order, event, publishing).await?;
+        let updated = ctx.run_sql("change", update, |answer| stored(row, Effect::Updated, answer)).await?;
+        if !updated.records.is_empty() && publishing == Publishing::Outbox {
+            self.outbox.write(ctx, id, event).await?;
         }
         ctx.commit().await
     }
+
+    /// Passes a committed event on to the relay, or directly to the broker if the outbox is off.
+    async fn pass_on(
+        &self,
+        ctx: &mut ActorContext,
+        id: u64,
+        event: &Message,
+        publishing: Publishing,
+        points: &dyn OrderPoints,
+    ) {
+        if publishing == Publishing::Outbox {
+            return self.outbox.wake_relay();
+        }
+        // This is a dual write. If the publish fails, nothing remembers the event.
+        ctx.work_as(actors::request(id), event.id.clone(), 1);
+        let is_published = matches!(ctx.publish(event).await, Ok(true));
+        points.after_direct_publish(event, is_published);
+    }
+}
+
+/// Runs an order's first transaction. The idempotency key, the stock, the order and its event commit together.
+pub(super) async fn commit_order(order: &mut Placement<'_>, write: Write) -> Result<Attempt, Halt> {
+    order.ctx().await.begin(Isolation::Standard).await?;
+    if !idempotency_key::claim(order).await? {
+        return order.roll_back(Attempt::KeyTaken).await;
+    }
+    finish_order(order, write).await
+}
+
+/// The rest of that transaction, once it has claimed the key. The row lock reads the stock between the two halves.
+pub(super) async fn finish_order(order: &mut Placement<'_>, write: Write) -> Result<Attempt, Halt> {
+    let outcome = stock::write(order, write).await?;
+    if !matches!(outcome, Attempt::Placed) {
+        return order.roll_back(outcome).await;
+    }
+
+    let Request { id, body, key, product, .. } = *order.request;
+    let row = row(ORDERS, order_name(id));
+    let insert = "insert into orders (id, product, customer, request_key, status, version) \
+                  values ($1, $2, $3, $4, $5, 1) returning *";
+    let customer = body.customer.as_deref().map_or(Value::Null, text);
+    let key = key.map_or(Value::Null, text);
+    let insert = locking(&row, insert, [integer(id), text(&product.row.key), customer, key, text(PLACED)]);
+
+    let outbox = &order.service.outbox;
+    let publishing = order.protections.publishing;
+    let ctx = order.ctx().await;
+    ctx.run_sql("order", insert, |answer| stored(row, Effect::Inserted, answer)).await?;
+    if publishing == Publishing::Outbox {
+        outbox.write(ctx, id, &event(id, 1, PLACED)).await?;
+    }
+    ctx.commit().await?;
+    Ok(Attempt::Placed)
 }

@@ -1,12 +1,13 @@
 //! Lists the shop's protections, one in each file. Partitioning by key is the broker's own.
 
 mod atomic_update;
-pub(crate) mod buffer;
+pub(super) mod buffer;
 mod distributed_lock;
-pub(crate) mod idempotency_key;
-pub(crate) mod inbox;
-pub(crate) mod mutex;
+pub(super) mod idempotency_key;
+pub(super) mod inbox;
+mod mutex;
 mod optimistic;
+pub(crate) mod outbox;
 mod row_lock;
 pub(crate) mod saga;
 mod single_writer;
@@ -16,26 +17,26 @@ pub(crate) mod version_check;
 
 use std::sync::Arc;
 
+use lab_runner::context::Halt;
 use model::shop::Stock;
 use tokio::sync::OwnedMutexGuard;
 
-use crate::faults::wiring::Wiring;
-use crate::observe::observer::Journal;
 use crate::services::placement::{Attempt, Placement};
 use crate::state::health::Health;
+use crate::state::journal::Journal;
 use crate::state::products::Product;
+use crate::state::shared::Shared;
 use crate::state::switches::{Pinned, Switches};
-use lab_runner::context::Halt;
 
 /// Makes one attempt at an order, from its first read to its commit, as the `stock` switch says.
-pub(crate) async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {
+pub(super) async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result<Attempt, Halt> {
     match order.protections.stock {
         Stock::Optimistic => optimistic::buy(order).await,
         Stock::RowLock => row_lock::buy(order).await,
         Stock::AtomicUpdate => atomic_update::buy(order).await,
         Stock::DistributedLock => distributed_lock::buy(order, locks).await,
         Stock::UnfencedLock => unfenced_lock::buy(order, locks).await,
-        Stock::Mutex => mutex::buy(order, locks.switches.traffic().replicas).await,
+        Stock::Mutex => mutex::buy(order).await,
         Stock::SingleWriter => single_writer::buy(order).await,
         Stock::None => unprotected::buy(order).await,
     }
@@ -61,8 +62,8 @@ pub(crate) struct StockLocks {
 }
 
 impl StockLocks {
-    pub(crate) fn new(wiring: &Wiring, has_lock_service: bool) -> Self {
-        let Wiring { switches, health, journal, .. } = wiring.clone();
+    pub(crate) fn new(shared: &Shared, has_lock_service: bool) -> Self {
+        let Shared { switches, health, journal, .. } = shared.clone();
         Self { writers: Default::default(), has_lock_service, switches, health, journal }
     }
 
@@ -70,16 +71,19 @@ impl StockLocks {
         &self.writers
     }
 
-    /// Waits for the permit.
+    /// Waits for the permit. The wait is recorded for `order`, if there is one.
     pub(crate) async fn permit(&self, product: &Product, client: u64, order: Option<u64>) -> Permit {
-        let (stock, replicas) = (self.switches.protections().stock, self.switches.traffic().replicas);
-        let replica = replica_of(client, replicas);
-        let (mutex, writer) = match stock {
-            Stock::Mutex => (Some(mutex::lock(&self.journal, product, replica, order).await), None),
-            Stock::SingleWriter => (None, Some(self.writers.queue(&self.journal, product, order).await)),
-            _ => (None, None),
-        };
-        Permit { stock, replicas, _mutex: mutex, _writer: writer }
+        let stock = self.switches.protections().stock;
+        let replicas = self.switches.traffic().replicas;
+        let mut permit = Permit { stock, replicas, _mutex: None, _writer: None };
+        if stock == Stock::Mutex {
+            let replica = replica_of(client, replicas);
+            permit._mutex = Some(mutex::lock(&self.journal, product, replica, order).await);
+        }
+        if stock == Stock::SingleWriter {
+            permit._writer = Some(self.writers.queue(&self.journal, product, order).await);
+        }
+        permit
     }
 }
 

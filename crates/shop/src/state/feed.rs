@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
-use std::time::Instant;
 
 use model::shop::{
     AuditSummary, Evidence, FlowFrame, Frame, FrameDetails, Notice, NoticeKind, Sample, Status, TraceFrame,
@@ -14,6 +13,7 @@ use tokio::sync::broadcast::{self, error::RecvError};
 
 use crate::host::audience::Viewer;
 use crate::host::shop::Shop;
+use crate::state::clock::Clock;
 
 /// How far back samples reach.
 const HISTORY_MS: u64 = 5 * 60 * 1_000;
@@ -28,7 +28,7 @@ const FRAMES_BEHIND_MAX: usize = 256;
 
 /// A shop's recent samples, notices and evidence, and the channel to its watchers.
 pub(crate) struct Feed {
-    started: Instant,
+    pub clock: Clock,
     history: Mutex<History>,
     /// Asks for the next sample to be sent early.
     pub changed: Notify,
@@ -126,7 +126,7 @@ impl Feed {
             audit: None,
         };
         Self {
-            started: Instant::now(),
+            clock: Clock::start(),
             history: Mutex::new(history),
             changed: Notify::new(),
             trace_watchers: Arc::default(),
@@ -141,7 +141,7 @@ impl Feed {
 
     /// Milliseconds since the shop was created.
     pub(crate) fn now_ms(&self) -> u64 {
-        u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX)
+        self.clock.now_ms()
     }
 
     pub(crate) fn has_watchers(&self) -> bool {
@@ -272,7 +272,7 @@ impl Watcher {
         let flow_watcher = wanted.flow.then(|| shop.feed().flow_watchers.clone());
         let join = || shop.feed().join(|| shop.snapshot());
         let (first, frames) =
-            if wanted.flow { shop.parts().journal().flow().between_frames(join) } else { join() };
+            if wanted.flow { shop.parts().observer().flow().between_frames(join) } else { join() };
         if wanted.traces {
             shop.resend_ongoing_traces();
         }

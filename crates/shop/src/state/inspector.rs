@@ -3,13 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use lab_runner::backends::store::{BackendError, Custom, Isolation, RunDatabase, Session, Statement};
 use model::journal::event::Record;
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 
 use crate::state::error::ShopError;
 use crate::state::health::full_disk;
-use lab_runner::backends::store::{BackendError, Custom, Isolation, RunDatabase, Session, Statement};
 
 /// A database that has not answered for this long counts as down.
 const ANSWER_WAIT_MAX: Duration = Duration::from_secs(8);

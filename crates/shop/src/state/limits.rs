@@ -12,6 +12,8 @@ pub const OUTBOX_DEPTH_MAX: u64 = 100_000;
 pub(crate) const ORDERS_KEPT: usize = 50_000;
 /// A shop without a watcher or a request for this long is stopped.
 pub const UNWATCHED_MAX: Duration = Duration::from_mins(10);
+/// A lease outlasts the longest payment check.
+pub(crate) const LEASE_MS: u64 = 5_000;
 
 /// The limits that tests lower.
 #[derive(Debug, Clone, Copy)]

@@ -1,10 +1,9 @@
 //! Records what happens only in the shop, and so has no event in the labs' journals, as a note with data.
 
+use lab_runner::journal::recorder::Draft;
 use model::journal::event::{Entry, Event};
 use model::shop::ReadOutcome;
 use serde::{Deserialize, Serialize};
-
-use lab_runner::journal::recorder::Draft;
 
 /// The key of a mark among an entry's `raw` fields.
 const RAW_KEY: &str = "shop";

@@ -1,21 +1,25 @@
 //! Defines the shop's tables, and builds and reads the statements on them. The SQL runs unchanged on both databases.
 
-use model::journal::event::{Counter, Effect, Event, Record, RowRef, Sql, Text, Value};
+use lab_runner::backends::store::{Custom, Layout, StatementResult, Table};
+use lab_runner::context::{INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE, fields};
+use model::journal::event::{Counter, Effect, Event, Message, Record, RowRef, Sql, Text, Value};
 use model::shop::{BUFFER, COMPENSATIONS};
 use model::spec::names::{INBOX, ORDERS, OUTBOX, PARKED, SHIPMENTS, STOCK, VIEW, WAITS};
 use smol_str::format_smolstr;
 
-use lab_runner::backends::store::{Custom, Layout, StatementResult, Table};
-use lab_runner::context::{INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE};
-
 /// The table of idempotency keys.
 pub(crate) const REQUESTS: &str = "requests";
+pub(crate) const PLACED: &str = "placed";
+pub(crate) const PAID: &str = "paid";
+pub(crate) const SHIPPED: &str = "shipped";
 /// An order's status at each of its versions.
-pub(crate) const STATUSES: [&str; 3] = ["placed", "paid", "shipped"];
+pub(crate) const STATUSES: [&str; 3] = [PLACED, PAID, SHIPPED];
 /// The status of an order whose payment was declined. It takes the place of "paid", and no version follows.
 pub(crate) const CANCELLED: &str = "cancelled";
 /// The version whose event creates the shipment.
 pub(crate) const LAST_VERSION: u64 = 3;
+/// The field that makes an event unreadable.
+pub(crate) const POISON: &str = "poison";
 
 /// The labs' inbox, numbered so that it can be paged.
 static NUMBERED_INBOX: Table = Table { numbered: true, ..INBOX_TABLE };
@@ -134,6 +138,21 @@ pub(crate) fn event_id(order: u64, version: u64) -> Text {
 /// The order behind an order's name or an event's id.
 pub(crate) fn order_of(name: &str) -> Option<u64> {
     name.strip_prefix("order-")?.split('.').next()?.parse().ok()
+}
+
+/// The event of an order's version.
+pub(crate) fn event(order: u64, version: u64, status: &str) -> Message {
+    let body = fields([("status", text(status))]);
+    Message { id: event_id(order, version), key: order_name(order), version, body }
+}
+
+/// The order that an event of the shop belongs to.
+pub(crate) fn order_of_event(event: &Message) -> u64 {
+    order_of(&event.key).unwrap_or(0)
+}
+
+pub(crate) fn is_readable(event: &Message) -> bool {
+    !event.body.contains_key(POISON)
 }
 
 /// The status at a version.

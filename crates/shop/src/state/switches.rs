@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use lab_runner::backends::broker::standing::Topic;
 use model::shop::load::Throttle;
 use model::shop::{Ordering, Protection, Protections, Routing, Traffic, switch_name};
 use parking_lot::Mutex;
@@ -10,7 +11,6 @@ use tokio::sync::{Notify, OwnedRwLockReadGuard, RwLock, watch};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::state::error::ShopError;
-use lab_runner::backends::broker::standing::Topic;
 
 /// How long a switch waits for the operations in flight. Under one lock, the service's connections may each have to
 /// sit out the longest payment check in turn.

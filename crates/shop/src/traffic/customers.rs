@@ -6,14 +6,16 @@ use std::time::Duration;
 use model::shop::SENDS_MAX;
 use tokio::time::{Instant, timeout};
 
-use crate::faults::wiring::{Tasks, Wiring};
-use crate::observe::observer::Journal;
-use crate::services::orders::{OrderService, Request, Resend, Sender};
+use crate::faults::wiring::Wiring;
+use crate::observe::observer::Observer;
 use crate::state::error::ShopError;
 use crate::state::progress::Progress;
 use crate::state::race::Races;
+use crate::state::shared::Shared;
 use crate::state::switches::Switches;
+use crate::state::tasks::Tasks;
 use crate::traffic::intake::{Intake, Queued};
+use crate::traffic::storefront::{PlannedOrder, Sender, Storefront};
 use crate::triggers::random_faults::{OrderFault, RandomFaults};
 
 /// The generator wakes at most this often.
@@ -24,11 +26,11 @@ const CATCH_UP_MAX: Duration = Duration::from_millis(250);
 /// The background customers of one shop.
 pub(crate) struct Customers {
     intake: Arc<Intake>,
-    orders: Arc<OrderService>,
+    orders: Arc<Storefront>,
     random_faults: Arc<RandomFaults>,
     switches: Arc<Switches>,
     progress: Arc<Progress>,
-    journal: Arc<Journal>,
+    observer: Arc<Observer>,
     tasks: Tasks,
     races: Arc<Races>,
 }
@@ -37,11 +39,12 @@ impl Customers {
     pub(crate) fn new(
         wiring: &Wiring,
         intake: Arc<Intake>,
-        orders: Arc<OrderService>,
+        orders: Arc<Storefront>,
         random_faults: Arc<RandomFaults>,
     ) -> Self {
-        let Wiring { switches, progress, journal, tasks, races, .. } = wiring.clone();
-        Self { intake, orders, random_faults, switches, progress, journal, tasks, races }
+        let Wiring { shared, observer, .. } = wiring.clone();
+        let Shared { switches, progress, tasks, races, .. } = shared;
+        Self { intake, orders, random_faults, switches, progress, observer, tasks, races }
     }
 
     /// Lets customers arrive for as long as the shop runs.
@@ -75,7 +78,7 @@ impl Customers {
             return;
         }
         if self.intake.is_backed_up() {
-            return self.journal.count(|counters| counters.skipped_orders += 1);
+            return self.observer.count(|counters| counters.skipped_orders += 1);
         }
         let (Ok(queued), customers) = (self.intake.enqueue(), self.clone()) else { return };
         self.tasks.spawn(async move {
@@ -86,7 +89,7 @@ impl Customers {
             let began = Instant::now();
             let is_placed = customers.random_faults.strike(fault, request).await.is_ok();
             if is_placed && customers.patience().is_none_or(|patience| began.elapsed() <= patience) {
-                customers.journal.count(|counters| counters.answered_in_time += u64::from(fault.orders()));
+                customers.observer.count(|counters| counters.answered_in_time += u64::from(fault.orders()));
             }
         });
     }
@@ -96,7 +99,8 @@ impl Customers {
         let queued = self.intake.enqueue_resend().ok_or_else(|| {
             ShopError::Busy("The order service is too full for more customers. Try again shortly.".into())
         })?;
-        self.order(Request { action: Some(action), ..self.orders.background_request().await? }, queued).await;
+        self.order(PlannedOrder { action: Some(action), ..self.orders.background_request().await? }, queued)
+            .await;
         Ok(())
     }
 
@@ -104,14 +108,14 @@ impl Customers {
         self.switches.traffic().client_timeout_ms.map(Duration::from_millis)
     }
 
-    async fn order(&self, request: Request, queued: Queued) {
+    async fn order(&self, request: PlannedOrder, queued: Queued) {
         let began = Instant::now();
         self.send_until_answered(request, queued).await;
-        self.journal.tally().iter_mut().for_each(|tally| tally.see_wait(began.elapsed()));
+        self.observer.tally().iter_mut().for_each(|tally| tally.see_wait(began.elapsed()));
     }
 
     /// Sends a request until it gets a response in time. The service works on, on the sends that the customer has left.
-    async fn send_until_answered(&self, mut request: Request, mut queued: Queued) {
+    async fn send_until_answered(&self, mut request: PlannedOrder, mut queued: Queued) {
         for send in 1.. {
             let (orders, sent) = (self.orders.clone(), request.clone());
             let placing = async move {
@@ -123,14 +127,14 @@ impl Customers {
                 return self.count_response(matches!(response, Ok(Some(true))));
             }
             let place = if send < SENDS_MAX { self.intake.enqueue_resend() } else { None };
-            let Some(place) = place else { return self.journal.count(|counters| counters.timed_out += 1) };
+            let Some(place) = place else { return self.observer.count(|counters| counters.timed_out += 1) };
             let after_ms = u32::try_from(patience.as_millis()).unwrap_or(u32::MAX);
-            (queued, request.sender) = (place, Sender::Customer(Some(Resend { after_ms })));
-            self.journal.count(|counters| counters.resends += 1);
+            (queued, request.sender) = (place, Sender::Customer { resent_after_ms: Some(after_ms) });
+            self.observer.count(|counters| counters.resends += 1);
         }
     }
 
     fn count_response(&self, is_placed: bool) {
-        self.journal.count(|counters| counters.answered_in_time += u64::from(is_placed));
+        self.observer.count(|counters| counters.answered_in_time += u64::from(is_placed));
     }
 }

@@ -6,15 +6,17 @@ use model::shop::{OrderPlaced, OrderRequest};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinHandle;
 
-use crate::faults::wiring::{Tasks, Wiring};
+use crate::faults::wiring::Wiring;
 use crate::observe::audit::Audit;
-use crate::observe::observer::Journal;
-use crate::services::orders::{OrderService, Request};
+use crate::observe::observer::Observer;
 use crate::state::error::ShopError;
 use crate::state::health::Health;
 use crate::state::limits::Limits;
 use crate::state::progress::{Progress, Work};
 use crate::state::race::Races;
+use crate::state::shared::Shared;
+use crate::state::tasks::Tasks;
+use crate::traffic::storefront::{PlannedOrder, Storefront};
 
 /// Background customers stay away while this many orders wait, which leaves the queue to callers.
 const WAITING_MAX: usize = 64;
@@ -35,21 +37,22 @@ pub(crate) struct Queued {
 pub(crate) struct Intake {
     /// Places for orders that wait for their response.
     queue: Arc<Semaphore>,
-    orders: Arc<OrderService>,
+    orders: Arc<Storefront>,
     audit: Arc<Audit>,
     limits: Limits,
     progress: Arc<Progress>,
     health: Arc<Health>,
-    journal: Arc<Journal>,
+    observer: Arc<Observer>,
     tasks: Tasks,
     races: Arc<Races>,
 }
 
 impl Intake {
-    pub(crate) fn new(wiring: &Wiring, orders: Arc<OrderService>, audit: Arc<Audit>) -> Self {
-        let Wiring { limits, progress, health, journal, tasks, races, .. } = wiring.clone();
+    pub(crate) fn new(wiring: &Wiring, orders: Arc<Storefront>, audit: Arc<Audit>) -> Self {
+        let Wiring { shared, observer, .. } = wiring.clone();
+        let Shared { limits, progress, health, tasks, races, .. } = shared;
         let queue = Arc::new(Semaphore::new(limits.orders_in_flight));
-        Self { queue, orders, audit, limits, progress, health, journal, tasks, races }
+        Self { queue, orders, audit, limits, progress, health, observer, tasks, races }
     }
 
     /// Queues a caller's order. The task yields the response, or `None` if the shop stops first.
@@ -72,7 +75,7 @@ impl Intake {
     }
 
     /// Places a prepared order, and waits for its response.
-    pub(crate) async fn place(&self, request: Request) -> Result<OrderPlaced, ShopError> {
+    pub(crate) async fn place(&self, request: PlannedOrder) -> Result<OrderPlaced, ShopError> {
         let (_queued, orders) = (self.enqueue()?, self.orders.clone());
         let placed = self.tasks.spawn(async move { orders.order(&request).await }).await;
         placed.ok().flatten().ok_or(ShopError::Stopped)?
@@ -106,7 +109,7 @@ impl Intake {
 
     /// Takes a place in the queue, unless the shop is overloaded, its database is down, or its disk is full.
     pub(crate) fn enqueue(&self) -> Result<Queued, ShopError> {
-        self.try_enqueue().inspect_err(|_| self.journal.count_refusal())
+        self.try_enqueue().inspect_err(|_| self.observer.count_refusal())
     }
 
     fn try_enqueue(&self) -> Result<Queued, ShopError> {

@@ -11,13 +11,15 @@ use super::{Strike, Turn};
 use crate::faults::breakpoints::{Breakpoints, Point};
 use crate::faults::network::{ShopNetwork, partition_of};
 use crate::faults::wiring::Wiring;
-use crate::observe::observer::Journal;
-use crate::services::orders::Request;
+use crate::observe::observer::Observer;
 use crate::state::error::ShopError;
 use crate::state::health::Health;
+use crate::state::journal::Journal;
 use crate::state::marks::Mark;
 use crate::state::progress::Progress;
 use crate::state::schema::{LAST_VERSION, order_name};
+use crate::state::shared::Shared;
+use crate::traffic::storefront::PlannedOrder;
 
 /// How long the trigger waits for an event to be published, or to be handled.
 const EVENT_WAIT_MAX: Duration = Duration::from_secs(30);
@@ -49,12 +51,14 @@ pub(super) struct KeyMove {
     progress: Arc<Progress>,
     breakpoints: Arc<Breakpoints>,
     journal: Arc<Journal>,
+    observer: Arc<Observer>,
 }
 
 impl KeyMove {
     pub(super) fn new(wiring: &Wiring) -> Self {
-        let Wiring { network, health, progress, breakpoints, journal, .. } = wiring.clone();
-        Self { network, health, progress, breakpoints, journal }
+        let Wiring { shared, network, breakpoints, observer, .. } = wiring.clone();
+        let Shared { health, progress, journal, .. } = shared;
+        Self { network, health, progress, breakpoints, journal, observer }
     }
 
     fn check(&self) -> Result<(), ShopError> {
@@ -83,7 +87,7 @@ impl KeyMove {
         let id = self.progress.begin_where(None, changes_consumer);
         let old_consumer = self.breakpoints.set(id, Point::AfterAck(1));
         let shipping = self.breakpoints.set(id, Point::BeforeVersion(LAST_VERSION));
-        press.orders.order(&Request { id: Some(id), ..request }).await?;
+        press.orders.order(&PlannedOrder { id: Some(id), ..request }).await?;
         self.until(|| old_consumer.is_reached() && self.is_paid_published(id)).await?;
         self.network.set_partitions(partitions);
         let hash = partition_of(&order_name(id), HASH_SCALE);
@@ -96,7 +100,7 @@ impl KeyMove {
     fn is_paid_published(&self, order: u64) -> bool {
         let is_publish = |step: &TraceStep| step.kind == StepKind::Published && step.version == Some(PAID);
         self.progress.has_reached(order, PAID.into())
-            && self.journal.tracer().trace(order).is_none_or(|trace| trace.steps.iter().any(is_publish))
+            && self.observer.tracer().trace(order).is_none_or(|trace| trace.steps.iter().any(is_publish))
     }
 
     /// Waits for a fact, and gives up in an outage.

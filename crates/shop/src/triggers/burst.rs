@@ -8,12 +8,12 @@ use model::shop::{Action, BURST_CLIENTS, BURST_CLIENTS_DEFAULT, Stock};
 
 use super::press::Press;
 use super::{Strike, misrouted};
-use crate::observe::observer::Journal;
-use crate::services::orders::Request;
-use crate::services::placement::Overlap;
+use crate::faults::overlap::Overlap;
+use crate::observe::observer::Observer;
 use crate::state::error::ShopError;
-use crate::state::products::Inventory;
 use crate::state::validation::within;
+use crate::traffic::inventory::Inventory;
+use crate::traffic::storefront::PlannedOrder;
 
 /// A burst's wait between read and write is at least this, so that its overlap shows in the evidence.
 const BURST_PAYMENT_CHECK_MIN: Duration = Duration::from_millis(20);
@@ -21,7 +21,7 @@ const BURST_PAYMENT_CHECK_MIN: Duration = Duration::from_millis(20);
 pub(crate) fn strike(
     action: Action,
     inventory: Arc<Inventory>,
-    journal: Arc<Journal>,
+    observer: Arc<Observer>,
 ) -> Result<Strike, ShopError> {
     let Action::Burst { clients } = action else { return Err(misrouted(&action)) };
     within("clients", clients, BURST_CLIENTS)?;
@@ -30,13 +30,13 @@ pub(crate) fn strike(
         let mut name = inventory.reserve_scarce().await;
         let product = inventory.prepare_scarce(&mut name).await?;
         let _no_restock = product.orders.read().await;
-        let lock_waits = journal.counters().lock_waits;
+        let lock_waits = observer.counters().lock_waits;
         let overlap = Arc::new(Overlap::new(usize::try_from(clients).unwrap_or(usize::MAX), lock_waits));
         let mut requests = Vec::new();
         for client in 0..clients {
             let request = press.request(Some(&name)).await?;
             let payment_check = request.payment_check.max(BURST_PAYMENT_CHECK_MIN);
-            requests.push(Request {
+            requests.push(PlannedOrder {
                 payment_check,
                 overlap: Some(overlap.clone()),
                 client: Some(client),
@@ -44,7 +44,7 @@ pub(crate) fn strike(
             });
         }
         if matches!(press.protections().stock, Stock::Mutex | Stock::SingleWriter) {
-            journal.tracer().draw_all(press.number);
+            observer.tracer().draw_all(press.number);
         }
         // Some are refused as sold out, which the journal counts.
         let orders = join_all(requests.iter().map(|request| press.orders.place(request)));

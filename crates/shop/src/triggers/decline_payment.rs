@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use super::Strike;
 use crate::observe::results::Results;
-use crate::services::orders::Request;
-use crate::state::products::Inventory;
 use crate::state::progress::TargetedFault;
+use crate::traffic::inventory::Inventory;
+use crate::traffic::storefront::PlannedOrder;
 
 pub(crate) fn strike(inventory: Arc<Inventory>, results: Arc<Results>) -> Strike {
     Strike::new("Payment declined: an order is cancelled", |press| async move {
@@ -14,6 +14,10 @@ pub(crate) fn strike(inventory: Arc<Inventory>, results: Arc<Results>) -> Strike
         inventory.prepare_undamaged(&mut name).await?;
         results.show_stock(press.number, &name);
         let request = press.request(Some(&name)).await?;
-        press.orders.order(&Request { aim: Some(TargetedFault::DeclinePayment), ..request }).await.map(drop)
+        press
+            .orders
+            .order(&PlannedOrder { aim: Some(TargetedFault::DeclinePayment), ..request })
+            .await
+            .map(drop)
     })
 }

@@ -7,14 +7,16 @@ use futures::future::join_all;
 use model::shop::Action;
 use tokio::time::{sleep, timeout};
 
-use super::held_orders::Messaging;
-use crate::faults::wiring::{Tasks, Wiring};
-use crate::observe::observer::Journal;
+use super::held_orders::HeldOrders;
+use crate::faults::wiring::Wiring;
+use crate::observe::observer::Observer;
 use crate::observe::results::Results;
-use crate::services::orders::OrderService;
 use crate::state::error::ShopError;
 use crate::state::health::Health;
 use crate::state::progress::{Progress, TargetedFault};
+use crate::state::shared::Shared;
+use crate::state::tasks::Tasks;
+use crate::traffic::storefront::Storefront;
 
 /// How long a hold's caller waits for the order's events. The hold then goes on without the caller.
 const ARRIVAL_WAIT_MAX: Duration = Duration::from_secs(5);
@@ -25,19 +27,20 @@ const HANDLING_WAIT_MAX: Duration = Duration::from_secs(20);
 /// Carries out the actions on held events.
 #[derive(Clone)]
 pub(super) struct Holds {
-    orders: Arc<OrderService>,
-    messaging: Arc<Messaging>,
+    orders: Arc<Storefront>,
+    held_orders: Arc<HeldOrders>,
     health: Arc<Health>,
     progress: Arc<Progress>,
-    journal: Arc<Journal>,
+    observer: Arc<Observer>,
     results: Arc<Results>,
     tasks: Tasks,
 }
 
 impl Holds {
-    pub(super) fn new(wiring: &Wiring, orders: Arc<OrderService>, messaging: Arc<Messaging>) -> Self {
-        let Wiring { health, progress, journal, results, tasks, .. } = wiring.clone();
-        Self { orders, messaging, health, progress, journal, results, tasks }
+    pub(super) fn new(wiring: &Wiring, orders: Arc<Storefront>, held_orders: Arc<HeldOrders>) -> Self {
+        let Wiring { shared, observer, results, .. } = wiring.clone();
+        let Shared { health, progress, tasks, .. } = shared;
+        Self { orders, held_orders, health, progress, observer, results, tasks }
     }
 
     /// Runs a `hold`, a `deliver` or a `release` to its end, even if the caller hangs up.
@@ -45,7 +48,7 @@ impl Holds {
         let acting = self.tasks.clone().spawn(async move {
             let number = self.carry_out(action).await?;
             // So that the trace has the delivery when the call returns.
-            self.journal.catch_up().await;
+            self.observer.catch_up().await;
             Ok(number)
         });
         match acting.await {
@@ -61,7 +64,7 @@ impl Holds {
             Action::HoldDeclined {} => self.hold(TargetedFault::DeclinePayment).await,
             Action::Deliver { event, keep } => self.deliver(&event, keep).await,
             _ => {
-                let (number, handled) = self.messaging.release_held();
+                let (number, handled) = self.held_orders.release_held();
                 // In an outage they are handled after it, which the result shows.
                 if self.health.check_links().is_ok() {
                     let _ = timeout(HANDLING_WAIT_MAX, join_all(handled)).await;
@@ -73,15 +76,15 @@ impl Holds {
 
     async fn hold(&self, fault: TargetedFault) -> Result<u64, ShopError> {
         self.health.check_links()?;
-        let number = self.messaging.begin_hold()?;
+        let number = self.held_orders.begin_hold()?;
         if fault == TargetedFault::DeclinePayment {
-            self.messaging.held().expect_cancellation(number);
+            self.held_orders.held().expect_cancellation(number);
         }
-        let (Self { orders, messaging, results, .. }, work) = (self.clone(), self.progress.work());
+        let (Self { orders, held_orders, results, .. }, work) = (self.clone(), self.progress.work());
         let placing = self.tasks.spawn(async move {
             let placed = orders.aim(number, Some(fault)).await;
             if placed.is_err() {
-                messaging.held().cancel(number);
+                held_orders.held().cancel(number);
             }
             results.finish(number, placed.as_ref().err().map(ToString::to_string));
             drop(work);
@@ -91,7 +94,7 @@ impl Holds {
             if let Ok(Some(Err(error))) = placing.await {
                 return Err(error);
             }
-            while self.messaging.held().is_filling(number) {
+            while self.held_orders.held().is_filling(number) {
                 sleep(ARRIVAL_LOOK_EVERY).await;
             }
             Ok(number)
@@ -101,7 +104,7 @@ impl Holds {
 
     async fn deliver(&self, event: &str, keep: bool) -> Result<u64, ShopError> {
         self.health.check_links()?;
-        let (action, handled) = self.messaging.deliver_held(event, keep)?;
+        let (action, handled) = self.held_orders.deliver_held(event, keep)?;
         match timeout(HANDLING_WAIT_MAX, handled).await {
             Ok(Ok(())) => Ok(action),
             _ => Err(ShopError::Unavailable(format!(

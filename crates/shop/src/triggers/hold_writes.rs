@@ -7,7 +7,7 @@ use super::Strike;
 use super::race::runner::Runner;
 use crate::faults::wiring::Wiring;
 use crate::state::error::ShopError;
-use crate::state::products::Inventory;
+use crate::traffic::inventory::Inventory;
 
 pub(crate) fn strike(wiring: &Wiring, inventory: Arc<Inventory>) -> Result<Strike, ShopError> {
     let (mut runner, results) = (Runner::new(wiring)?, wiring.results.clone());

@@ -7,15 +7,16 @@ use futures::future::join_all;
 use model::shop::{HOT_KEY_ORDERS, WRITERS, writer_of};
 
 use super::{Strike, Turn};
-use crate::observe::observer::Journal;
-use crate::services::orders::Request;
-use crate::state::products::{Inventory, REGULAR};
+use crate::observe::observer::Observer;
+use crate::state::products::REGULAR;
+use crate::traffic::inventory::Inventory;
+use crate::traffic::storefront::PlannedOrder;
 
 const HOT_PRODUCT: &str = "camera";
 /// Each order takes its writer at least this long, so that the backlog can be seen.
 const PAYMENT_CHECK_MIN: Duration = Duration::from_millis(50);
 
-pub(crate) fn strike(turn: Turn, inventory: Arc<Inventory>, journal: Arc<Journal>) -> Strike {
+pub(crate) fn strike(turn: Turn, inventory: Arc<Inventory>, observer: Arc<Observer>) -> Strike {
     let hot = (0..HOT_KEY_ORDERS).map(|_| HOT_PRODUCT);
     let products: Vec<_> = hot.chain((0..WRITERS).filter_map(cold_product)).collect();
     Strike::new(format!("Hot key: {HOT_KEY_ORDERS} orders for {HOT_PRODUCT}"), |press| async move {
@@ -25,9 +26,12 @@ pub(crate) fn strike(turn: Turn, inventory: Arc<Inventory>, journal: Arc<Journal
         for product in products {
             inventory.regular_product(product).await?;
             let request = press.request(Some(product)).await?;
-            requests.push(Request { payment_check: request.payment_check.max(PAYMENT_CHECK_MIN), ..request });
+            requests.push(PlannedOrder {
+                payment_check: request.payment_check.max(PAYMENT_CHECK_MIN),
+                ..request
+            });
         }
-        journal.tracer().draw_all(press.number);
+        observer.tracer().draw_all(press.number);
         // A full writer refuses some, which the journal counts.
         let orders = join_all(requests.iter().map(|request| press.orders.order(request)));
         // A switch can take the writer away while the orders wait, and they may then lose updates.

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use super::Strike;
-use crate::observe::observer::Journal;
-use crate::services::orders::{OrderService, Request};
 use crate::state::error::ShopError;
+use crate::state::journal::Journal;
 use crate::state::marks::Mark;
+use crate::traffic::storefront::{PlannedOrder, Storefront};
 
 pub(super) fn strike(journal: Arc<Journal>) -> Strike {
     Strike::new("Response lost; the customer retries", |press| async move {
@@ -18,9 +18,9 @@ pub(super) fn strike(journal: Arc<Journal>) -> Strike {
 
 /// Places an order, and loses its response.
 pub(crate) async fn order_unanswered(
-    orders: &Arc<OrderService>,
+    orders: &Arc<Storefront>,
     journal: &Journal,
-    request: &Request,
+    request: &PlannedOrder,
 ) -> Result<(), ShopError> {
     let first = orders.order(request).await?;
     journal.mark(first.id, Mark::ResponseLost).await;

@@ -13,6 +13,7 @@ use crate::state::error::ShopError;
 use crate::state::health::Health;
 use crate::state::inspector::Inspector;
 use crate::state::progress::TargetedFault;
+use crate::state::shared::Shared;
 
 pub(super) fn cut(link: Link, links: Links) -> Strike {
     let work = move |press| async move { links.cut(link, &press).await };
@@ -37,7 +38,8 @@ pub(super) struct Links {
 
 impl Links {
     pub(super) fn new(wiring: &Wiring) -> Self {
-        let Wiring { network, inspector, health, results, .. } = wiring.clone();
+        let Wiring { shared, network, results, .. } = wiring.clone();
+        let Shared { inspector, health, .. } = shared;
         Self { network, inspector, health, results }
     }
 

@@ -6,10 +6,10 @@ use tokio::sync::Notify;
 
 use super::Strike;
 use crate::faults::breakpoints::{Breakpoints, Point};
-use crate::services::orders::{OrderService, Request};
 use crate::state::error::ShopError;
-use crate::state::products::Inventory;
 use crate::state::progress::Progress;
+use crate::traffic::inventory::Inventory;
+use crate::traffic::storefront::{PlannedOrder, Storefront};
 
 pub(crate) fn strike(
     inventory: Arc<Inventory>,
@@ -29,10 +29,10 @@ pub(crate) fn strike(
 
 /// Both orders start at once, so that no switch comes between them.
 async fn race(
-    orders: &Arc<OrderService>,
+    orders: &Arc<Storefront>,
     progress: &Progress,
     breakpoints: &Breakpoints,
-    [mut holder, mut successor]: [Request; 2],
+    [mut holder, mut successor]: [PlannedOrder; 2],
 ) -> Result<(), ShopError> {
     let pause = breakpoints.set(*holder.id.insert(progress.begin(None)), Point::AfterLeasedRead);
     let start = breakpoints.set(*successor.id.insert(progress.begin(None)), Point::BeforeLease);

@@ -10,17 +10,18 @@ use crate::faults::wiring::Wiring;
 use crate::observe::audit::Audit;
 use crate::observe::results::Results;
 use crate::services::connections::RECONNECT_EVERY;
-use crate::services::orders::{OrderService, Request};
 use crate::state::error::ShopError;
 use crate::state::progress::TargetedFault;
+use crate::state::shared::Shared;
 use crate::state::switches::Switches;
+use crate::traffic::storefront::{PlannedOrder, Storefront};
 
 /// One use of a trigger.
 pub(super) struct Press {
     /// The number of the trigger's result.
     pub number: u64,
     action: Action,
-    pub orders: Arc<OrderService>,
+    pub orders: Arc<Storefront>,
     audit: Arc<Audit>,
     engines: Engines,
     switches: Arc<Switches>,
@@ -32,10 +33,11 @@ impl Press {
         wiring: &Wiring,
         number: u64,
         action: Action,
-        orders: Arc<OrderService>,
+        orders: Arc<Storefront>,
         audit: Arc<Audit>,
     ) -> Self {
-        let Wiring { engines, switches, results, .. } = wiring.clone();
+        let Wiring { shared, results, .. } = wiring.clone();
+        let Shared { engines, switches, .. } = shared;
         Self { number, action, orders, audit, engines, switches, results }
     }
 
@@ -54,8 +56,8 @@ impl Press {
     }
 
     /// A request of this trigger, for one product or for any regular one.
-    pub(super) async fn request(&self, product: Option<&str>) -> Result<Request, ShopError> {
-        Ok(Request { action: Some(self.number), ..self.orders.own_request(product).await? })
+    pub(super) async fn request(&self, product: Option<&str>) -> Result<PlannedOrder, ShopError> {
+        Ok(PlannedOrder { action: Some(self.number), ..self.orders.own_request(product).await? })
     }
 
     /// Stores the stock of one product, or of all, in the result.

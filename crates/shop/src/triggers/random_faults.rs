@@ -11,16 +11,18 @@ use std::time::Duration;
 use model::shop::{Action, Link};
 
 use self::cuts::Cuts;
-pub(crate) use self::order_faults::OrderFault;
 use self::order_faults::OrderFaults;
 use crate::faults::wiring::Wiring;
 use crate::observe::audit::Audit;
 use crate::observe::results::Results;
-use crate::services::orders::{OrderService, Request};
 use crate::state::error::ShopError;
 use crate::state::health::Health;
+use crate::state::shared::Shared;
 use crate::state::switches::Switches;
 use crate::state::tempo::Tempo;
+use crate::traffic::storefront::{PlannedOrder, Storefront};
+
+pub(crate) use self::order_faults::OrderFault;
 
 /// No cut begins this soon after a press. From then on, the trigger's open result keeps cuts away.
 const CALM_AFTER_PRESS: Duration = Duration::from_secs(2);
@@ -46,8 +48,9 @@ pub(crate) struct RandomFaults {
 }
 
 impl RandomFaults {
-    pub(crate) fn new(wiring: &Wiring, orders: Arc<OrderService>, audit: Arc<Audit>) -> Self {
-        let Wiring { switches, results, health, .. } = wiring.clone();
+    pub(crate) fn new(wiring: &Wiring, orders: Arc<Storefront>, audit: Arc<Audit>) -> Self {
+        let Wiring { shared, results, .. } = wiring.clone();
+        let Shared { switches, health, .. } = shared;
         Self {
             cuts: Cuts::new(wiring, audit),
             order_faults: OrderFaults::new(wiring, orders),
@@ -94,7 +97,7 @@ impl RandomFaults {
     }
 
     /// Places a background order with the fault that was drawn for it.
-    pub(crate) async fn strike(&self, fault: OrderFault, request: Request) -> Result<(), ShopError> {
+    pub(crate) async fn strike(&self, fault: OrderFault, request: PlannedOrder) -> Result<(), ShopError> {
         self.order_faults.strike(fault, request).await
     }
 

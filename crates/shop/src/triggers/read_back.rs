@@ -11,14 +11,15 @@ use super::{Strike, Turn, misrouted};
 use crate::faults::breakpoints::{Breakpoints, Point};
 use crate::faults::network::ShopNetwork;
 use crate::faults::wiring::Wiring;
-use crate::observe::observer::Journal;
 use crate::observe::reader::{Reader, select_view};
 use crate::observe::results::Results;
-use crate::services::orders::Request;
 use crate::state::error::ShopError;
 use crate::state::health::Health;
+use crate::state::journal::Journal;
 use crate::state::marks::Mark;
 use crate::state::progress::Progress;
+use crate::state::shared::Shared;
+use crate::traffic::storefront::PlannedOrder;
 
 const PLACED: u64 = 1;
 /// The simulated lag: the consumer goes on this long after a waiting read has begun.
@@ -56,7 +57,8 @@ pub(super) struct Buyer {
 
 impl Buyer {
     pub(super) fn new(wiring: &Wiring, reader: Arc<Reader>) -> Self {
-        let Wiring { network, health, progress, breakpoints, journal, results, .. } = wiring.clone();
+        let Wiring { shared, network, breakpoints, results, .. } = wiring.clone();
+        let Shared { health, progress, journal, .. } = shared;
         Self { reader, network, health, progress, breakpoints, journal, results }
     }
 
@@ -70,7 +72,7 @@ impl Buyer {
         let id = self.progress.begin(None);
         let consumer = self.breakpoints.set(id, Point::BeforeHandling(PLACED));
         let _payment = self.breakpoints.set(id, Point::BeforeVersion(PLACED + 1));
-        press.orders.order(&Request { id: Some(id), ..request }).await?;
+        press.orders.order(&PlannedOrder { id: Some(id), ..request }).await?;
         if !is_cut {
             let _ = timeout(DELIVERY_WAIT_MAX, consumer.reached()).await;
         }

@@ -9,18 +9,19 @@ use model::shop::{Action, AnomalyKind, Protection, Query, Repair, RepairSql, Row
 use tokio::time::timeout;
 
 use super::damage::{Damage, orders_of};
-use super::held_orders::Messaging;
 use super::{Strike, Turn, damage, misrouted};
 use crate::faults::wiring::Wiring;
 use crate::observe::audit::Audit;
 use crate::observe::reader::Reader;
 use crate::observe::results::Results;
+use crate::services::protections::outbox::Outbox;
 use crate::state::error::ShopError;
 use crate::state::feed::Feed;
 use crate::state::inspector::{Inspector, unavailable};
 use crate::state::products::Products;
 use crate::state::progress::Progress;
 use crate::state::schema::{count, order_of, query};
+use crate::state::shared::Shared;
 use crate::state::switches::Switches;
 
 /// The most orders in one transaction, so that other writers do not wait long.
@@ -47,7 +48,7 @@ pub(crate) fn strike(action: Action, turn: Turn, repairer: Repairer) -> Result<S
 pub(super) struct Repairer {
     reader: Arc<Reader>,
     audit: Arc<Audit>,
-    messaging: Arc<Messaging>,
+    outbox: Arc<Outbox>,
     inspector: Arc<Inspector>,
     products: Arc<Products>,
     progress: Arc<Progress>,
@@ -57,14 +58,10 @@ pub(super) struct Repairer {
 }
 
 impl Repairer {
-    pub(super) fn new(
-        wiring: &Wiring,
-        reader: Arc<Reader>,
-        audit: Arc<Audit>,
-        messaging: Arc<Messaging>,
-    ) -> Self {
-        let Wiring { inspector, products, progress, switches, results, feed, .. } = wiring.clone();
-        Self { reader, audit, messaging, inspector, products, progress, switches, results, feed }
+    pub(super) fn new(wiring: &Wiring, reader: Arc<Reader>, audit: Arc<Audit>, outbox: Arc<Outbox>) -> Self {
+        let Wiring { shared, results, .. } = wiring.clone();
+        let Shared { inspector, products, progress, switches, feed, .. } = shared;
+        Self { reader, audit, outbox, inspector, products, progress, switches, results, feed }
     }
 
     async fn run(&self, action: u64, kind: AnomalyKind, sql: &RepairSql) -> Result<(), ShopError> {
@@ -157,7 +154,7 @@ impl Repairer {
         for (order, first) in oldest {
             (1..first).for_each(|version| self.progress.reached(order, version));
         }
-        self.messaging.wake_relay();
+        self.outbox.wake_relay();
     }
 
     async fn effect(&self, effect: Query, rows: &[TableRow]) -> Result<Rows, ShopError> {

@@ -2,28 +2,28 @@
 
 use std::sync::Arc;
 
+use lab_runner::backends::store::Custom;
 use model::shop::{Action, AnomalyKind, Ordering, REPLAY_ORDERS_MAX, ReplayTarget};
 use model::spec::names::{SENT, WAITS};
 
 use super::damage::{Damage, SETTLE_WAIT_MAX, orders_of};
-use super::held_orders::Messaging;
 use super::{Strike, Turn, damage, misrouted};
 use crate::faults::wiring::Wiring;
 use crate::observe::audit::{Audit, Reopened};
-use crate::observe::observer::Journal;
 use crate::observe::reader::Reader;
 use crate::observe::results::Results;
-use crate::services::orders::event;
+use crate::services::protections::outbox::Outbox;
 use crate::services::protections::version_check;
 use crate::state::error::ShopError;
 use crate::state::feed::Feed;
 use crate::state::health::Health;
 use crate::state::inspector::{Inspector, unavailable};
+use crate::state::journal::Journal;
 use crate::state::marks::Mark;
 use crate::state::progress::Progress;
-use crate::state::schema::{LAST_VERSION, count, event_id, order_of, query, text};
+use crate::state::schema::{LAST_VERSION, count, event, event_id, order_of, query, text};
+use crate::state::shared::Shared;
 use crate::state::validation::invalid;
-use lab_runner::backends::store::Custom;
 
 pub(crate) async fn strike(action: Action, turn: Turn, replayer: Replayer) -> Result<Strike, ShopError> {
     let Action::Replay { into, order_id } = action else { return Err(misrouted(&action)) };
@@ -57,7 +57,7 @@ pub(crate) async fn strike(action: Action, turn: Turn, replayer: Replayer) -> Re
 pub(super) struct Replayer {
     reader: Arc<Reader>,
     audit: Arc<Audit>,
-    messaging: Arc<Messaging>,
+    outbox: Arc<Outbox>,
     inspector: Arc<Inspector>,
     health: Arc<Health>,
     progress: Arc<Progress>,
@@ -67,14 +67,10 @@ pub(super) struct Replayer {
 }
 
 impl Replayer {
-    pub(super) fn new(
-        wiring: &Wiring,
-        reader: Arc<Reader>,
-        audit: Arc<Audit>,
-        messaging: Arc<Messaging>,
-    ) -> Self {
-        let Wiring { inspector, health, progress, journal, results, feed, .. } = wiring.clone();
-        Self { reader, audit, messaging, inspector, health, progress, journal, results, feed }
+    pub(super) fn new(wiring: &Wiring, reader: Arc<Reader>, audit: Arc<Audit>, outbox: Arc<Outbox>) -> Self {
+        let Wiring { shared, results, .. } = wiring.clone();
+        let Shared { inspector, health, progress, journal, feed, .. } = shared;
+        Self { reader, audit, outbox, inspector, health, progress, journal, results, feed }
     }
 
     /// The order that the caller has named, or else those with a stale view.
@@ -122,7 +118,7 @@ impl Replayer {
         for row in self.begin(order, query(update, [text(WAITS)])).await? {
             self.progress.queued(order, count(&row, "revision"), self.feed.now_ms());
         }
-        self.messaging.wake_relay();
+        self.outbox.wake_relay();
         Ok(())
     }
 

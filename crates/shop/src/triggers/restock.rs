@@ -6,8 +6,9 @@ use model::shop::{Action, RESTOCK_AMOUNT};
 
 use super::{Strike, misrouted};
 use crate::state::error::ShopError;
-use crate::state::products::{Inventory, Products};
+use crate::state::products::Products;
 use crate::state::validation::within;
+use crate::traffic::inventory::Inventory;
 
 const RESTOCK_DEFAULT: u64 = 100;
 

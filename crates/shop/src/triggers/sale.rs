@@ -7,8 +7,9 @@ use model::shop::{Action, COUNTDOWN_S, SALE_PAYMENT_CHECK_MS_DEFAULT, Setting, T
 use super::{Strike, misrouted};
 use crate::observe::results::Results;
 use crate::state::error::ShopError;
-use crate::state::products::{Inventory, Products};
+use crate::state::products::Products;
 use crate::state::validation::within;
+use crate::traffic::inventory::Inventory;
 
 const TICKETS_DEFAULT: u64 = 5;
 const COUNTDOWN_S_DEFAULT: u64 = 3;

@@ -5,12 +5,8 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
 use super::{Strike, Turn};
-use crate::state::health::Health;
 use crate::state::progress::TargetedFault;
-use lab_runner::context::ActorContext;
 
-/// How long a slow consumer stalls.
-const STALL: Duration = Duration::from_secs(2);
 /// One slow consumer follows another after this, so that other consumers are free to overtake it.
 const STALLS_APART: Duration = Duration::from_millis(2_200);
 
@@ -23,11 +19,4 @@ pub(super) fn strike(next_start: Turn<Option<Instant>>) -> Strike {
         Ok(())
     })
     .taking_long()
-}
-
-/// The consumer's side of the fault.
-pub(crate) async fn stall(health: &Health, ctx: &mut ActorContext, consumer: u64, order: u64) {
-    let text =
-        format!("Consumer {} stalls for {} s with order {order} in hand.", consumer + 1, STALL.as_secs());
-    health.stall(consumer, "slow-consumer", text, ctx.pause(STALL)).await;
 }

@@ -1,10 +1,10 @@
 //! Admits one comparison at a time on a server, because two would slow each other. The teacher's ends a guest's.
 
+use lab_runner::runs::Priority;
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use crate::state::error::ShopError;
-use lab_runner::runs::Priority;
 
 #[derive(Default)]
 pub(crate) struct Admission {

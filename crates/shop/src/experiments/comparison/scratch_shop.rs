@@ -71,11 +71,12 @@ impl ScratchShop {
         products: u64,
         show: impl Fn(Measurement),
     ) -> Result<bool, ShopError> {
-        let (workload, journal, load) = (self.parts.workload(), self.parts.journal(), &self.plan.asks().load);
+        let (workload, observer, load) =
+            (self.parts.workload(), self.parts.observer(), &self.plan.asks().load);
         workload.prepare(load).await?;
-        *journal.tally() = Some(Tally::default());
+        *observer.tally() = Some(Tally::default());
         self.sample()?;
-        let start_us = journal.now_us();
+        let start_us = observer.now_us();
         let (window, mut next_press_us) =
             (self.window(start_us), load.press().map(|it| start_us + it.at_ms * 1_000));
         let mut running = Some(workload.start(load, products, window.end));
@@ -87,7 +88,7 @@ impl ScratchShop {
                 self.show_row(&show, (value.clone(), products), &window, &status);
             }
             if let Some((Press { action, every_ms, .. }, due_us)) = load.press().zip(next_press_us)
-                && (due_us..window.end).contains(&journal.now_us())
+                && (due_us..window.end).contains(&observer.now_us())
             {
                 workload.press(self.parts.clone(), action.clone());
                 next_press_us = every_ms.map(|ms| due_us + ms * 1_000);
@@ -99,13 +100,13 @@ impl ScratchShop {
             sleep(TICK).await;
             self.parts.ask_database().await.map_err(|_| voided_by("A connection to the database failed"))?;
             ticks += 1;
-            journal.tally().get_or_insert_default().lateness.push(began.elapsed().saturating_sub(TICK));
+            observer.tally().get_or_insert_default().lateness.push(began.elapsed().saturating_sub(TICK));
         }
         self.show_row(&show, (value, products), &window, &self.sample()?);
         let is_punctual = |tally: &Tally| {
             tally.mean_lateness() < MEAN_LATE_MAX && tally.lateness.iter().all(|late| *late < LATE_MAX)
         };
-        Ok(journal.tally().as_ref().is_some_and(is_punctual))
+        Ok(observer.tally().as_ref().is_some_and(is_punctual))
     }
 
     /// Whether this round of the audit has ended. An idle shop needs no further round.
@@ -132,21 +133,21 @@ impl ScratchShop {
 
     /// Adds the shop's numbers to the tally, unless an engine has failed.
     fn sample(&self) -> Result<Status, ShopError> {
-        let (journal, mut status) = (self.parts.journal(), Status::new(String::new()));
+        let (observer, mut status) = (self.parts.observer(), Status::new(String::new()));
         self.resources.tempo.hurry();
         self.resources.tempo.note_sample();
         self.parts.report(&mut status);
         if self.resources.engines.locks.as_ref().is_some_and(|locks| locks.was_interrupted()) {
             return Err(voided_by("A connection to the lock service failed"));
         }
-        let mut tally = journal.tally();
+        let mut tally = observer.tally();
         let tally = tally.get_or_insert_default();
-        tally.samples.push((journal.now_us(), status.sample.clone()));
+        tally.samples.push((observer.now_us(), status.sample.clone()));
         tally.failure.as_deref().map_or(Ok(status), |failure| Err(voided_by(failure)))
     }
 
     fn show_row(&self, show: impl Fn(Measurement), row: (Value, u64), window: &Range<u64>, status: &Status) {
-        let row = self.parts.journal().tally().get_or_insert_default().row(&self.plan, row, window, status);
+        let row = self.parts.observer().tally().get_or_insert_default().row(&self.plan, row, window, status);
         show(row);
     }
 

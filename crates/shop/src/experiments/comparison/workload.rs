@@ -9,13 +9,15 @@ use model::shop::comparison::{CLIENTS, Load};
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
 
-use crate::faults::wiring::{Tasks, Wiring};
+use crate::faults::overlap::Overlap;
+use crate::faults::wiring::Wiring;
 use crate::instance::parts::Parts;
-use crate::observe::observer::Journal;
-use crate::services::orders::{OrderService, Request};
-use crate::services::placement::Overlap;
+use crate::observe::observer::Observer;
 use crate::state::error::ShopError;
-use crate::state::products::{Inventory, REGULAR};
+use crate::state::products::REGULAR;
+use crate::state::tasks::Tasks;
+use crate::traffic::inventory::Inventory;
+use crate::traffic::storefront::{PlannedOrder, Storefront};
 
 /// More units of each product than the clients can buy.
 const UNITS: u64 = 1_000_000;
@@ -25,15 +27,15 @@ const BURSTS_APART: Duration = Duration::from_millis(400);
 /// The clients of a scratch shop.
 #[derive(Clone)]
 pub(crate) struct Workload {
-    orders: Arc<OrderService>,
+    orders: Arc<Storefront>,
     inventory: Arc<Inventory>,
-    journal: Arc<Journal>,
+    observer: Arc<Observer>,
     tasks: Tasks,
 }
 
 impl Workload {
-    pub(crate) fn new(wiring: &Wiring, orders: Arc<OrderService>, inventory: Arc<Inventory>) -> Self {
-        Self { orders, inventory, journal: wiring.journal.clone(), tasks: wiring.tasks.clone() }
+    pub(crate) fn new(wiring: &Wiring, orders: Arc<Storefront>, inventory: Arc<Inventory>) -> Self {
+        Self { orders, inventory, observer: wiring.observer.clone(), tasks: wiring.shared.tasks.clone() }
     }
 
     /// Fills the stock for clients that name their product, which the shop does not restock.
@@ -66,7 +68,7 @@ impl Workload {
                     }
                 }
                 Load::Traffic { .. } => {
-                    sleep(Duration::from_micros(end_us.saturating_sub(own.journal.now_us()))).await
+                    sleep(Duration::from_micros(end_us.saturating_sub(own.observer.now_us()))).await
                 }
             }
             Ok(())
@@ -82,28 +84,30 @@ impl Workload {
     async fn keep_ordering(&self, product: &str, end_us: u64) -> Result<(), ShopError> {
         loop {
             self.order(self.orders.own_request(Some(product)).await?).await?;
-            if self.journal.now_us() >= end_us {
+            if self.observer.now_us() >= end_us {
                 return Ok(());
             }
         }
     }
 
     async fn burst(&self) -> Result<(), ShopError> {
-        let overlap =
-            Arc::new(Overlap::new(usize::try_from(CLIENTS).unwrap_or(0), self.journal.counters().lock_waits));
+        let overlap = Arc::new(Overlap::new(
+            usize::try_from(CLIENTS).unwrap_or(0),
+            self.observer.counters().lock_waits,
+        ));
         let mut requests = Vec::new();
         for client in 0..CLIENTS {
             let request = self.orders.own_request(Some(REGULAR[0])).await?;
-            requests.push(Request { overlap: Some(overlap.clone()), client: Some(client), ..request });
+            requests.push(PlannedOrder { overlap: Some(overlap.clone()), client: Some(client), ..request });
         }
-        let began_us = self.journal.now_us();
+        let began_us = self.observer.now_us();
         try_join_all(requests.into_iter().map(|request| self.order(request))).await?;
-        self.journal.tally().get_or_insert_default().bursts.push(began_us..self.journal.now_us());
+        self.observer.tally().get_or_insert_default().bursts.push(began_us..self.observer.now_us());
         Ok(())
     }
 
     /// Places one order in a task of its own. The journal counts one that is refused.
-    async fn order(&self, request: Request) -> Result<(), ShopError> {
+    async fn order(&self, request: PlannedOrder) -> Result<(), ShopError> {
         let orders = self.orders.clone();
         let response = self
             .tasks

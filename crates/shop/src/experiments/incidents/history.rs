@@ -5,13 +5,13 @@ use std::sync::Arc;
 use model::shop::incidents::{Case, Incident, Plan, PurchaseKind, Scope, Tables};
 use model::shop::{Action, Process};
 
+use crate::faults::overlap::Overlap;
 use crate::host::shop::Shop;
-use crate::services::orders::Request;
-use crate::services::placement::Overlap;
 use crate::state::error::ShopError;
 use crate::state::progress::TargetedFault;
 use crate::state::schema::{CANCELLED, LAST_VERSION, status};
 use crate::traffic::intake::Intake;
+use crate::traffic::storefront::PlannedOrder;
 
 /// Places one purchase after the other, so that only a strike's orders race for the stock. No purchase waits for the
 /// events of an earlier one, so the strikes take their time together.
@@ -40,9 +40,9 @@ pub(super) async fn place(shop: &Shop, case: &Case, plan: &Plan) -> Result<(), S
 }
 
 /// Lets both orders read the stock before either writes it.
-async fn race(intake: &Intake, requests: [Request; 2]) -> Result<(), ShopError> {
+async fn race(intake: &Intake, requests: [PlannedOrder; 2]) -> Result<(), ShopError> {
     let overlap = Some(Arc::new(Overlap::new(requests.len(), 0)));
-    let [first, second] = requests.map(|request| Request { overlap: overlap.clone(), ..request });
+    let [first, second] = requests.map(|request| PlannedOrder { overlap: overlap.clone(), ..request });
     tokio::try_join!(intake.place(first), intake.place(second)).map(drop)
 }
 

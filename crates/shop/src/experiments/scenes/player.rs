@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::shop::PARTITIONS;
 use model::shop::scenes::{SceneSpec, SideSpec};
 use model::shop::{Action, ActionResult, DISK, Link, Listing, StepKind, Trace};
 use tokio::time::{Instant, sleep};
@@ -13,7 +14,6 @@ use crate::observe::listings;
 use crate::state::error::ShopError;
 use crate::state::health::engine_in_words;
 use crate::state::schema::{LAST_VERSION, order_name};
-use model::shop::PARTITIONS;
 
 /// The time limit of one player. Most scenes take a second or two, and a rebalance of Kafka much longer.
 const PLAY_MAX: Duration = Duration::from_mins(1);
@@ -86,7 +86,7 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
         }
         let (is_as_described, began) = (verdict.went_wrong() == side.breaks(), Instant::now());
         while is_as_described && began.elapsed() < CODE_WAIT_MAX {
-            let with_sql = |short: &Trace| self.parts.journal().tracer().trace(short.order_id);
+            let with_sql = |short: &Trace| self.parts.observer().tracer().trace(short.order_id);
             let traces: Vec<Trace> = self.traces.iter().filter_map(with_sql).collect();
             if let Some(listing) = listings::listing(scene, verdict, &traces) {
                 return Ok(listing);
@@ -139,7 +139,7 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
             for result in &mut self.results {
                 *result = self.parts.results().get(result.action).ok_or(ShopError::Stopped)?;
             }
-            self.traces = self.parts.journal().tracer().of_triggers();
+            self.traces = self.parts.observer().tracer().of_triggers();
             (self.show)(&self.results, &self.traces);
             self.check_shop()?;
             if let Some(found) = found(self) {

@@ -2,10 +2,12 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::{ShopNetwork, State, UNKNOWN_SEQ, order};
-use crate::state::error::ShopError;
 use lab_runner::backends::broker::{DeadLetter, Delivery, MessagePosition};
 use lab_runner::backends::store::BackendError;
+
+use super::{ShopNetwork, State, UNKNOWN_SEQ};
+use crate::state::error::ShopError;
+use crate::state::schema::{POISON, order_of_event};
 
 /// No trigger that makes dead letters is accepted while this many wait.
 const DEAD_LETTERS_MAX: usize = 1_000;
@@ -21,10 +23,6 @@ pub(super) struct DeadLetters {
 }
 
 impl ShopNetwork {
-    pub(crate) fn dead_letter_count(&self) -> u64 {
-        self.state.lock().dead_letters.waiting.len() as u64
-    }
-
     /// Refuses a trigger that would make more dead letters while many wait.
     pub(crate) fn check_room_for_dead_letters(&self) -> Result<(), ShopError> {
         if self.state.lock().dead_letters.waiting.len() < DEAD_LETTERS_MAX {
@@ -34,7 +32,7 @@ impl ShopNetwork {
     }
 
     /// Takes note of the broker's new dead letters. RabbitMQ also makes one of a message that crashes have requeued too often.
-    pub(crate) fn adopt_dead_letters(&self) {
+    pub(super) fn adopt_dead_letters(&self) {
         let mut state = self.state.lock();
         let letters = self.topic.dead_letters();
         if letters.is_empty() {
@@ -49,7 +47,7 @@ impl ShopNetwork {
 
     /// Lists a message that has left its partition.
     fn park(&self, state: &mut State, letter: DeadLetter) {
-        let id = order(&letter.message);
+        let id = order_of_event(&letter.message);
         self.progress.park(id, 1);
         self.progress.stored(id, letter.message.version, -1);
         state.publications.remove(&letter.place);
@@ -63,7 +61,8 @@ impl ShopNetwork {
         tries: u64,
         reason: &str,
     ) -> Result<DeadLetter, BackendError> {
-        let (message, place, id) = (delivery.message.clone(), delivery.place, order(&delivery.message));
+        let (message, place, id) =
+            (delivery.message.clone(), delivery.place, order_of_event(&delivery.message));
         let mut letter =
             DeadLetter { message, place, deliveries: tries, reason: reason.into(), redriven: false };
         if super::is_extra(delivery) {
@@ -89,12 +88,12 @@ impl ShopNetwork {
     /// Publishes a dead letter again, in a readable form.
     pub(super) async fn publish_again(&self, letter: &DeadLetter) -> Result<MessagePosition, BackendError> {
         let mut message = letter.message.clone();
-        message.body.remove(super::POISON);
+        message.body.remove(POISON);
         let place = self.append(&message, letter.place.partition).await?;
         self.state.lock().publications.insert(place, UNKNOWN_SEQ);
         self.topic.remove_dead_letter(letter.place).await?;
         self.state.lock().dead_letters.waiting.retain(|other| other.place != letter.place);
-        self.progress.park(order(&message), -1);
+        self.progress.park(order_of_event(&message), -1);
         Ok(place)
     }
 }

@@ -4,7 +4,7 @@ use futures::FutureExt;
 use tokio::sync::{Semaphore, mpsc};
 
 use super::*;
-use crate::services::orders::event;
+use crate::state::schema::event;
 use lab_runner::backends::broker::standing::MemoryTopic;
 
 /// Stores every message, and confirms none.

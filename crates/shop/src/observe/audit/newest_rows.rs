@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::{Duration, Instant};
 
+use lab_runner::backends::store::BackendError;
 use model::shop::{AnomalyKind, FlowRow, FlowTables};
 
 use super::Audit;
 use crate::state::schema::{count, query};
-use lab_runner::backends::store::BackendError;
 
 /// The rows that the flow shows of one table.
 const ROWS_SHOWN: usize = 4;
@@ -79,7 +79,7 @@ impl NewestRows {
             row.evidence
                 .take_if(|id| Some(*id) < oldest_evidence && audit.ledger.lock().evidence(*id).is_none());
         }
-        audit.journal.flow().set_tables(tables);
+        audit.observer.flow().set_tables(tables);
         Ok(())
     }
 }

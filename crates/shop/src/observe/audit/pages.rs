@@ -1,5 +1,7 @@
 //! Reads filtered pages of the shop's tables, and marks the rows in which the audit has found an anomaly.
 
+use lab_runner::backends::broker::DeadLetter;
+use lab_runner::context::integer;
 use model::journal::event::{Record, Value};
 use model::shop::{
     AnomalyKind, BUFFER, COMPENSATIONS, DEAD_LETTERS, LEASES, MarkedRows, RowFilter, Rows, TABLE_ROWS_MAX,
@@ -7,16 +9,14 @@ use model::shop::{
 };
 use model::spec::names::{INBOX, ORDERS, OUTBOX, STOCK};
 
+use super::BrokerGauges;
 use super::stock::StockAudit;
-use crate::faults::network::ShopNetwork;
 use crate::state::error::ShopError;
 use crate::state::inspector::{Inspector, unavailable};
 use crate::state::products::Products;
 use crate::state::progress::{Order, Progress};
 use crate::state::schema::{LAST_VERSION, count, event_id, order_of, query, text};
 use crate::state::validation;
-use lab_runner::backends::broker::{Broker, DeadLetter};
-use lab_runner::context::integer;
 
 /// The filter for wrong rows finds those of this many orders, the newest.
 const WRONG_ORDERS_MAX: usize = 1_000;
@@ -36,7 +36,7 @@ struct Selection<'a> {
 /// A reader of the shop's tables that knows the audit's findings.
 pub(crate) struct Pages<'a> {
     pub(super) inspector: &'a Inspector,
-    pub(super) network: &'a ShopNetwork,
+    pub(super) broker: &'a dyn BrokerGauges,
     pub(super) products: &'a Products,
     pub(super) progress: &'a Progress,
     pub(super) stock: &'a tokio::sync::Mutex<StockAudit>,
@@ -140,7 +140,7 @@ impl Pages<'_> {
         selection: &Selection<'_>,
         before: u64,
     ) -> Result<Vec<(u64, TableRow)>, ShopError> {
-        let letters = self.network.dead_letters().await.map_err(unavailable)?;
+        let letters = self.broker.dead_letters().await.map_err(unavailable)?;
         let mut rows: Vec<_> = letters.iter().filter_map(dead_letter_row).collect();
         rows.retain(|(id, _)| *id < before && selection.orders.as_ref().is_none_or(|it| it.contains(id)));
         if let Some(product) = selection.product.filter(|_| !rows.is_empty()) {

@@ -1,10 +1,11 @@
 //! Deletes the oldest settled orders with all their rows. The audit's totals keep what was found in them.
 
+use lab_runner::backends::store::BackendError;
+use lab_runner::context::integer;
+
 use super::newest_rows::NewestRows;
 use super::{Audit, Findings};
 use crate::state::schema::query;
-use lab_runner::backends::store::BackendError;
-use lab_runner::context::integer;
 
 /// The most orders that one audit prunes.
 const PRUNED_MAX: usize = 500;

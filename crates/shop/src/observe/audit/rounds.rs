@@ -3,7 +3,10 @@
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
+use lab_runner::backends::store::BackendError;
+use lab_runner::context::integer;
 use model::journal::event::Record;
+use model::shop::PARTITIONS;
 use model::shop::load::BUFFER_DEPTH_MAX;
 use model::shop::{Anomalies, AnomalyKind, Evidence, Finding, Gauges, Link, NoticeKind, Protection};
 use model::spec::names::WAITS;
@@ -16,9 +19,6 @@ use crate::observe::evidence::{EvidenceLog, blame_retention, blame_timeout};
 use crate::state::progress::{Order, OrderFindings};
 use crate::state::schema::{CANCELLED, LAST_VERSION, count, order_of, query, status};
 use crate::state::tempo::Tempo;
-use lab_runner::backends::store::BackendError;
-use lab_runner::context::integer;
-use model::shop::PARTITIONS;
 
 /// The wait between two audits.
 const AUDIT_EVERY: Duration = Duration::from_millis(80);
@@ -83,7 +83,7 @@ impl Rounds<'_> {
             audit.health.report(Link::Database.name(), audited.err().map(BackendError::into_sentence));
         }
         audit.health.review_disk();
-        audit.journal.catch_up().await;
+        audit.observer.catch_up().await;
         let Gauges { outbox_depth, consumer_lag, .. } = self.findings.gauges;
         let is_drained = is_broker_read && are_tables_read && outbox_depth + consumer_lag == 0;
         let is_stock_pending = audit.stock.lock().await.is_pending();
@@ -95,15 +95,14 @@ impl Rounds<'_> {
     }
 
     async fn read_broker(&mut self) -> bool {
-        let (gauges, lag) = (&mut self.findings.gauges, self.audit.network.topic.lag().await);
-        self.audit.network.adopt_dead_letters();
-        gauges.dead_letters = self.audit.network.dead_letter_count();
+        let (gauges, lag) = (&mut self.findings.gauges, self.audit.broker.topic().lag().await);
+        gauges.dead_letters = self.audit.broker.count_dead_letters();
         if let Ok(lag) = &lag {
             gauges.consumer_lag = lag.iter().sum();
             gauges.partition_lag.clone_from(lag);
         }
         let is_read = lag.is_ok();
-        let error = lag.err().map(BackendError::into_sentence).or_else(|| self.audit.network.publish_error());
+        let error = lag.err().map(BackendError::into_sentence).or_else(|| self.audit.broker.publish_error());
         self.audit.health.report(Link::Broker.name(), error);
         is_read
     }
@@ -120,7 +119,7 @@ impl Rounds<'_> {
         let counted_up_to = stock.counted_up_to;
         drop(stock);
         // The stock's audit has waited for the journal, so this counter is current.
-        if audit.journal.counters().events_buffered > 0 {
+        if audit.observer.counters().events_buffered > 0 {
             self.read_buffer().await?;
         }
         self.settle_orders().await?;
@@ -129,7 +128,7 @@ impl Rounds<'_> {
         *audit.findings.lock() = self.findings.clone();
         audit
             .results
-            .complete(audit, &audit.journal, &audit.feed, counted_up_to)
+            .complete(audit, &audit.observer, &audit.feed, counted_up_to)
             .await
             .map_err(|error| BackendError::Lost(error.to_string()))?;
         super::pruning::prune(audit, counted_up_to, &mut self.findings, &mut self.rows).await?;
@@ -184,7 +183,7 @@ impl Rounds<'_> {
                       (select min(e.id) from orders e where e.request_key = o.request_key) as first \
                       from orders o where id > $1 and id <= $2 order by id";
         let rows = self.audit.inspector.run(query(select, [integer(from), integer(up_to)])).await?;
-        self.audit.journal.catch_up().await;
+        self.audit.observer.catch_up().await;
         for row in &rows {
             stock.count_order(&self.audit.products, row);
             let (id, first) = (count(row, "id"), count(row, "first"));
@@ -198,7 +197,7 @@ impl Rounds<'_> {
                 self.audit.ledger.lock().totals_of(id).duplicate_orders += 1;
                 self.audit.progress.mark_duplicate(id, first);
                 self.rows.list(AnomalyKind::DuplicateOrders, id);
-                self.audit.journal.flow().add_damage(AnomalyKind::DuplicateOrders, 1, Some(id), None);
+                self.audit.observer.flow().add_damage(AnomalyKind::DuplicateOrders, 1, Some(id), None);
                 let text = format!("One request placed two orders: {first} and {id}.");
                 // A resend may have overtaken the request that it repeats.
                 let resent = [id, first].into_iter().find_map(|it| self.audit.progress.resent_after_ms(it));
@@ -228,7 +227,7 @@ impl Rounds<'_> {
         for orders in settling.chunk_by(|one, next| one.0 / span == next.0 / span) {
             let range = [orders[0].0, orders[orders.len() - 1].0].map(integer);
             let rows = audit.inspector.run(query(select.as_str(), range)).await?;
-            audit.journal.catch_up().await;
+            audit.observer.catch_up().await;
             for row in rows.iter().filter(|row| count(row, "unsent") == 0) {
                 if let Ok(index) = orders.binary_search_by_key(&count(row, "id"), |(id, _)| *id) {
                     self.settle(row, &orders[index].1);
@@ -293,7 +292,7 @@ impl Rounds<'_> {
         if found.is_stale && !before.is_stale {
             let text =
                 format!("The view of order {id} went back from {} to {}.", status(handled), status(shown));
-            let has_new_partition = self.audit.network.has_new_partition();
+            let has_new_partition = self.audit.broker.has_new_partition();
             self.announce(AnomalyKind::StaleViews, |trails| {
                 trails.of_stale_view(id, shown, handled, has_new_partition, text)
             });
@@ -321,7 +320,7 @@ impl Rounds<'_> {
                 blame_retention(evidence, seen.forgotten_after_s)
             });
         }
-        self.audit.journal.evidence().settle(id);
+        self.audit.observer.evidence().settle(id);
     }
 
     /// Brings an order's wrong rows up to date, and gives the flow a mark for each new anomaly.
@@ -343,14 +342,14 @@ impl Rounds<'_> {
                 AnomalyKind::DoubleShipments => row.shipments = Some(count(record, "shipments")),
                 _ => {}
             }
-            self.audit.journal.flow().add_damage(kind, new.saturating_sub(old), Some(id), None);
+            self.audit.observer.flow().add_damage(kind, new.saturating_sub(old), Some(id), None);
         }
     }
 
     fn announce(&mut self, kind: AnomalyKind, evidence: impl FnOnce(&EvidenceLog) -> Evidence) {
         if self.announced.of(kind) < ANNOUNCED_MAX {
             *self.announced.of_mut(kind) += 1;
-            let evidence = evidence(&self.audit.journal.evidence());
+            let evidence = evidence(&self.audit.observer.evidence());
             let evidence = self.audit.publish_anomaly(evidence);
             let order = evidence.orders.last().copied().unwrap_or(0);
             self.rows.set_evidence(kind, order, evidence.id);

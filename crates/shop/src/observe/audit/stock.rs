@@ -3,6 +3,8 @@
 use std::collections::HashMap;
 use std::sync::atomic::Ordering;
 
+use lab_runner::backends::store::BackendError;
+use lab_runner::context::integer;
 use model::journal::event::Record;
 use model::shop::{Anomalies, AnomalyKind, Evidence, Finding, FlowRow};
 
@@ -11,8 +13,6 @@ use crate::state::error::ShopError;
 use crate::state::inspector::{Inspector, unavailable};
 use crate::state::products::{LOW_UNITS, Products};
 use crate::state::schema::{count, query, text};
-use lab_runner::backends::store::BackendError;
-use lab_runner::context::integer;
 
 /// A finding waits for this many audits at most until the product has no order in flight.
 const POSTPONED_MAX: u32 = 10;
@@ -189,7 +189,7 @@ impl StockAudit {
     /// Writes the totals of lost updates and oversold units, and returns the number of all orders.
     pub(super) async fn run(&mut self, audit: &Audit, totals: &mut Anomalies) -> Result<u64, BackendError> {
         let rows = self.read(audit).await?;
-        audit.journal.catch_up().await;
+        audit.observer.catch_up().await;
         let mut orders = 0;
         for record in &rows {
             let name = record.text("product");
@@ -272,7 +272,7 @@ impl Account {
         let lost_text =
             format!("{lost} {updates} lost on {product}: {orders} sold, but the stock fell by {taken}.");
         let publish = |kind, text| {
-            let evidence = audit.journal.evidence().of_stock(kind, product, text);
+            let evidence = audit.observer.evidence().of_stock(kind, product, text);
             audit.publish_anomaly(evidence)
         };
         let of_lost = (lost > self.announced.0).then(|| publish(AnomalyKind::LostUpdates, lost_text.clone()));
@@ -287,7 +287,7 @@ impl Account {
             (AnomalyKind::Oversold, oversold, self.announced.1),
         ] {
             if total > announced {
-                audit.journal.flow().add_damage(kind, total - announced, None, Some(product));
+                audit.observer.flow().add_damage(kind, total - announced, None, Some(product));
             }
         }
         self.lost_evidence = of_lost.as_ref().map(|it| it.id).or(self.lost_evidence);

@@ -9,7 +9,7 @@ use super::Results;
 use super::record::Record;
 use crate::observe::audit::{Audit, Level};
 use crate::observe::meter::Meter;
-use crate::observe::observer::Journal;
+use crate::observe::observer::Observer;
 use crate::state::error::ShopError;
 use crate::state::feed::Feed;
 use crate::state::progress::OrderState;
@@ -71,7 +71,7 @@ impl Results {
     pub(crate) async fn complete(
         &self,
         audit: &Audit,
-        journal: &Journal,
+        observer: &Observer,
         feed: &Feed,
         counted_up_to: u64,
     ) -> Result<(), ShopError> {
@@ -93,7 +93,7 @@ impl Results {
                     pages.push((*table, audit.pages().rows_of_orders(table, &examples).await?));
                 }
             }
-            journal.catch_up().await;
+            observer.catch_up().await;
             self.change(action, |record| {
                 record.follow(&self.progress);
                 pages.into_iter().for_each(|(table, page)| store(&mut record.result, table, page));

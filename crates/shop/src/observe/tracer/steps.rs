@@ -11,7 +11,7 @@ use model::journal::manual::InFlightActionKind;
 use model::shop::{BUFFER, Process, ReadOutcome, StepKind, StockRow, TraceStep, ViewChange};
 use model::spec::names::{INBOX, ORDERS, OUTBOX, SHIPMENTS, STOCK, VIEW};
 
-use crate::services::orders::SERVICE_ACTOR;
+use crate::state::actors::{SERVICE_ACTOR, consumer_of};
 use crate::state::marks::Mark;
 use crate::state::schema::order_of;
 
@@ -21,7 +21,6 @@ const STEPS_MAX: usize = 256;
 const ATTEMPT_STEPS_MAX: usize = 160;
 /// The most statements of one step. Only repeated failures in an outage would exceed it.
 const STATEMENTS_MAX: usize = 16;
-const CONSUMER_ACTOR: &str = "consumer-";
 
 /// The trace of one order, and its transactions in progress.
 #[derive(Default)]
@@ -81,11 +80,6 @@ fn number<T: TryFrom<i64>>(fields: &Fields, column: &str) -> Option<T> {
 /// The version in an event's id; `None` for an order's name.
 pub(crate) fn version_of(operation: &str) -> Option<u8> {
     operation.split_once('.')?.1.parse().ok()
-}
-
-/// The consumer behind an actor's name, from 0.
-pub(crate) fn consumer_of(actor: &str) -> Option<u8> {
-    actor.strip_prefix(CONSUMER_ACTOR)?.parse::<u8>().ok()?.checked_sub(1)
 }
 
 impl Steps {

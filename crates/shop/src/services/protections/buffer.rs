@@ -3,6 +3,8 @@
 //! Each consumer looks for due events after its commit and before its ack. Of two consumers that race, the later one
 //! therefore sees both commits, and a crash leads to a redelivery and another look.
 
+use lab_runner::backends::store::Custom;
+use lab_runner::context::{ActorContext, Halt, integer};
 use model::journal::event::{Effect, Message, Record};
 use model::shop::BUFFER;
 use model::shop::load::BUFFER_DEPTH_MAX;
@@ -12,8 +14,6 @@ use tokio::sync::Notify;
 use crate::services::connections::recover;
 use crate::state::progress::Work;
 use crate::state::schema::{locking, looked, order_name, query, row, stored, text};
-use lab_runner::backends::store::Custom;
-use lab_runner::context::{ActorContext, Halt, integer};
 
 /// The version that the view of order `$1` needs next. The view may have gone back before the buffer was switched on.
 const NEXT_VERSION: &str = "1 + coalesce((select case when v.version > v.previous_version then v.version \

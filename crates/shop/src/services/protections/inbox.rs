@@ -6,19 +6,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use lab_runner::backends::store::StatementResult;
+use lab_runner::context::{ActorContext, Halt, integer};
 use model::journal::event::{Event, Message};
-use model::shop::Dedup;
 use model::spec::names::INBOX;
 use tokio::sync::Notify;
 use tokio::time::sleep;
 
-use crate::faults::wiring::Wiring;
-use crate::observe::observer::Journal;
 use crate::services::connections::recover;
+use crate::state::journal::Journal;
 use crate::state::schema::query;
+use crate::state::shared::Shared;
 use crate::state::switches::Switches;
-use lab_runner::backends::store::StatementResult;
-use lab_runner::context::{ActorContext, Halt, integer};
 
 /// How often old ids are deleted.
 const PRUNE_EVERY: Duration = Duration::from_millis(500);
@@ -28,12 +27,12 @@ const PRUNED_MAX: u64 = 10_000;
 const PRUNE: &str = "delete from inbox where id in (select id from inbox \
                      where handled_us < $1 and handled_by <> 'repair' order by place limit $2) returning id";
 
-/// Whether the event is to be handled. The id is inserted in the consumer's open transaction.
-pub(crate) async fn admits(ctx: &mut ActorContext, event: &Message, dedup: Dedup) -> Result<bool, Halt> {
-    match dedup {
-        Dedup::None => Ok(true),
-        Dedup::Inbox => ctx.remember(event).await,
-    }
+/// Inserts the event's id in the consumer's open transaction, and returns false if the inbox had it already.
+///
+/// The statement is `insert into inbox (id, …) values ($1, …) on conflict (id) do nothing`. Of two consumers with the same
+/// event, the second one waits here until the first has committed or rolled back.
+pub(crate) async fn is_new(ctx: &mut ActorContext, event: &Message) -> Result<bool, Halt> {
+    ctx.remember(event).await
 }
 
 /// Deletes the ids that are older than `inbox_keeps_s`.
@@ -46,8 +45,8 @@ pub(crate) struct Retention {
 }
 
 impl Retention {
-    pub(crate) fn new(wiring: &Wiring) -> Self {
-        let Wiring { switches, journal, .. } = wiring.clone();
+    pub(crate) fn new(shared: &Shared) -> Self {
+        let Shared { switches, journal, .. } = shared.clone();
         Self { due: Notify::new(), applied_s: AtomicU64::new(0), switches, journal }
     }
 

@@ -1,17 +1,22 @@
 //! Pessimistic locking: the read locks the row until the commit. On SQLite it locks the whole database.
 
-use super::idempotency_key;
-use crate::services::placement::{Attempt, Placement, Write};
 use lab_runner::context::{Halt, Isolation};
 
+use super::idempotency_key;
+use crate::services::orders::finish_order;
+use crate::services::placement::{Attempt, Placement};
+use crate::services::stock;
+use crate::services::stock::Write;
+
 pub(super) async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
-    if !idempotency_key::begin(order, Isolation::ToWrite).await? {
-        return order.end(Attempt::KeyTaken).await;
+    order.ctx().await.begin(Isolation::ToWrite).await?;
+    if !idempotency_key::claim(order).await? {
+        return order.roll_back(Attempt::KeyTaken).await;
     }
-    let Some(seen) = order.read(true).await?.filter(|seen| seen.amount > 0) else {
-        return order.end(Attempt::SoldOut).await;
+    let Some(seen) = stock::read_for_update(order).await? else {
+        return order.roll_back(Attempt::SoldOut).await;
     };
-    order.check_payment_under_lock().await;
-    let written = order.write(Write::Blind { amount: seen.amount - 1 }).await?;
-    order.end(written).await
+    order.request.points.after_read_under_row_lock().await;
+    stock::check_payment(order).await;
+    finish_order(order, Write::Blind { amount: seen.amount - 1 }).await
 }

@@ -5,19 +5,19 @@
 
 use std::sync::Arc;
 
+use lab_runner::backends::store::StatementResult;
+use lab_runner::context::{ActorContext, Halt, Lease, integer};
 use model::journal::event::{Effect, Message, Value};
 use model::shop::{COMPENSATIONS, Compensation, Stock};
 use model::spec::names::ORDERS;
 use tokio::sync::OwnedRwLockWriteGuard;
 
 use super::{Permit, StockLocks, distributed_lock};
-use crate::faults::wiring::Wiring;
 use crate::state::products::{Product, Products};
 use crate::state::progress::Progress;
 use crate::state::schema::{CANCELLED, locking, looked, order_name, query, row, stored, text};
+use crate::state::shared::Shared;
 use crate::state::switches::{Pinned, Switches};
-use lab_runner::backends::store::StatementResult;
-use lab_runner::context::{ActorContext, Halt, Lease, integer};
 
 /// The right to return a unit to one product's row.
 pub(crate) struct Undo {
@@ -38,8 +38,8 @@ pub(crate) struct Saga {
 }
 
 impl Saga {
-    pub(crate) fn new(wiring: &Wiring, locks: Arc<StockLocks>) -> Self {
-        let Wiring { switches, progress, products, .. } = wiring.clone();
+    pub(crate) fn new(shared: &Shared, locks: Arc<StockLocks>) -> Self {
+        let Shared { switches, progress, products, .. } = shared.clone();
         Self { locks, switches, progress, products }
     }
 

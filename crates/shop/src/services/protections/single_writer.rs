@@ -5,18 +5,29 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use lab_runner::context::Halt;
 use model::shop::{WRITERS, writer_of};
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
-use crate::observe::observer::Journal;
-use crate::services::placement::{Attempt, Placement, Write};
+use crate::services::orders::commit_order;
+use crate::services::placement::{Attempt, Placement};
+use crate::services::stock;
+use crate::services::stock::Write;
 use crate::state::error::ShopError;
+use crate::state::journal::Journal;
 use crate::state::marks::Mark;
 use crate::state::products::Product;
-use lab_runner::context::Halt;
 
 /// A writer refuses orders beyond this many, so that a hot key leaves room in the service for the other writers.
 const WRITER_BACKLOG_MAX: u32 = 128;
+
+/// Reads and writes without any check, at the head of the writer's queue.
+pub(super) async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
+    let Some(seen) = stock::read(order).await? else { return Ok(Attempt::SoldOut) };
+    order.return_connection();
+    stock::check_payment(order).await;
+    commit_order(order, Write::Blind { amount: seen.amount - 1 }).await
+}
 
 #[derive(Default)]
 pub(crate) struct Writers([Writer; WRITERS as usize]);
@@ -68,14 +79,4 @@ impl Writers {
         place.head = Some(head.clone().lock_owned().await);
         place
     }
-}
-
-/// Reads and writes without any check, at the head of the writer's queue.
-pub(super) async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
-    let Some(seen) = order.read(false).await?.filter(|seen| seen.amount > 0) else {
-        return Ok(Attempt::SoldOut);
-    };
-    order.return_connection();
-    order.check_payment().await;
-    order.transaction(Write::Blind { amount: seen.amount - 1 }).await
 }

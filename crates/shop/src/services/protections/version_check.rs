@@ -1,12 +1,12 @@
 //! The version check: the view takes an event only if its version is higher. Without it, the last write wins.
 
+use lab_runner::backends::store::{Custom, StatementResult};
+use lab_runner::context::{ActorContext, Halt, integer};
 use model::journal::event::{Effect, Message};
 use model::shop::Ordering;
 use model::spec::names::VIEW;
 
 use crate::state::schema::{locking, row, stored, text};
-use lab_runner::backends::store::{Custom, StatementResult};
-use lab_runner::context::{ActorContext, Halt, integer};
 
 /// The statement that writes an event into its order's row of `order_view`.
 pub(crate) fn upsert(order: u64, event: &Message, ordering: Ordering) -> Custom {

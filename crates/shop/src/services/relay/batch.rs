@@ -33,7 +33,7 @@ impl<'a> Batch<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::services::orders::event;
+    use crate::state::schema::event;
 
     #[test]
     fn a_key_has_one_event_in_flight_and_stops_at_a_failure() {

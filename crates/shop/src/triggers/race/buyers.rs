@@ -9,7 +9,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::faults::breakpoints::{Breakpoint, Breakpoints, Point};
 use crate::observe::listings::manual::latest_attempt;
-use crate::observe::observer::Journal;
+use crate::observe::observer::Observer;
 
 /// A race is given up if a buyer has neither stopped nor been seen waiting after this long.
 const STEP_MAX: Duration = Duration::from_secs(20);
@@ -117,7 +117,7 @@ fn is_wait(step: &TraceStep) -> bool {
 pub(super) struct Buyers<'a> {
     pub held: [HeldBuyer<'a>; 2],
     pub race: &'a mut Race,
-    pub journal: &'a Journal,
+    pub observer: &'a Observer,
 }
 
 impl Buyers<'_> {
@@ -179,9 +179,9 @@ impl Buyers<'_> {
     }
 
     async fn read_traces(&mut self) -> Result<(), Failure> {
-        self.journal.catch_up().await;
+        self.observer.catch_up().await;
         for buyer in &mut self.held {
-            if let Some(trace) = self.journal.tracer().trace(buyer.order) {
+            if let Some(trace) = self.observer.tracer().trace(buyer.order) {
                 buyer.trace = trace;
             }
         }

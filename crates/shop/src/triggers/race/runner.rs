@@ -12,14 +12,15 @@ use super::buyers::{Buyers, Failure, HeldBuyer};
 use super::upkeep::Upkeep;
 use crate::faults::breakpoints::Breakpoints;
 use crate::faults::wiring::Wiring;
-use crate::observe::observer::Journal;
-use crate::services::orders::{OrderService, Request};
+use crate::observe::observer::Observer;
 use crate::state::error::ShopError;
 use crate::state::feed::Feed;
-use crate::state::products::SCARCE_UNITS;
 use crate::state::progress::Progress;
 use crate::state::race::{Command, Races, Reply};
+use crate::state::shared::Shared;
 use crate::state::switches::Switches;
+use crate::traffic::inventory::SCARCE_UNITS;
+use crate::traffic::storefront::{PlannedOrder, Storefront};
 
 /// How often a race that waits for the user renews its locks.
 const RENEW_EVERY: Duration = Duration::from_millis(250);
@@ -34,30 +35,31 @@ pub(crate) struct Runner {
     breakpoints: Arc<Breakpoints>,
     switches: Arc<Switches>,
     progress: Arc<Progress>,
-    journal: Arc<Journal>,
+    observer: Arc<Observer>,
     feed: Arc<Feed>,
 }
 
 impl Runner {
     /// Fails while another race runs.
     pub(crate) fn new(wiring: &Wiring) -> Result<Self, ShopError> {
-        let Wiring { races, breakpoints, switches, progress, journal, feed, .. } = wiring.clone();
+        let Wiring { shared, breakpoints, observer, .. } = wiring.clone();
+        let Shared { races, switches, progress, feed, .. } = shared;
         let (commands, upkeep) = (races.open()?, Upkeep::new(wiring));
-        Ok(Self { commands, caller: None, upkeep, races, breakpoints, switches, progress, journal, feed })
+        Ok(Self { commands, caller: None, upkeep, races, breakpoints, switches, progress, observer, feed })
     }
 
     /// Places both orders, and returns when both have their responses.
     pub(crate) async fn run(
         &mut self,
         action: u64,
-        orders: &Arc<OrderService>,
-        [first, second]: [Request; 2],
+        orders: &Arc<Storefront>,
+        [first, second]: [PlannedOrder; 2],
     ) -> Race {
         let (stock, replicas) = (self.switches.protections().stock, self.switches.traffic().replicas);
         let mut race = Race::new(action, first.product.row.key.to_string(), SCARCE_UNITS, stock, replicas);
         race.pauses_traffic = self.upkeep.blocks_other_orders(stock);
-        let (breakpoints, journal) = (self.breakpoints.clone(), self.journal.clone());
-        let hold = |number, mut request: Request| {
+        let (breakpoints, observer) = (self.breakpoints.clone(), self.observer.clone());
+        let hold = |number, mut request: PlannedOrder| {
             let (order, ended) = (*request.id.insert(self.progress.begin(None)), CancellationToken::new());
             (
                 HeldBuyer::new(&breakpoints, stock, number, order, ended.clone()),
@@ -67,7 +69,7 @@ impl Runner {
         let ((first, placing_first), (second, placing_second)) = (hold(1, first), hold(2, second));
         let serving = async {
             let served =
-                self.serve(Buyers { held: [first, second], race: &mut race, journal: &journal }).await;
+                self.serve(Buyers { held: [first, second], race: &mut race, observer: &observer }).await;
             if let Err(failure) = served {
                 self.give_up(&mut race, failure);
             }
@@ -154,7 +156,7 @@ impl Runner {
     }
 }
 
-async fn place(orders: Arc<OrderService>, request: Request, ended: CancellationToken) {
+async fn place(orders: Arc<Storefront>, request: PlannedOrder, ended: CancellationToken) {
     // The journal records a refusal.
     let _ = Box::pin(orders.place(&request)).await;
     ended.cancel();

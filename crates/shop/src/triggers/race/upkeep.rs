@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use lab_runner::context::integer;
 use model::shop::{Engines, Race, Stock};
 use model::spec::LEASE_TABLE;
 use model::spec::names::STOCK;
@@ -11,14 +12,14 @@ use tokio::time::Instant;
 use super::buyers::Failure;
 use crate::faults::held::UNATTENDED_MAX;
 use crate::faults::wiring::Wiring;
-use crate::instance::parts::LEASE_MS;
-use crate::observe::observer::Journal;
+use crate::observe::observer::Observer;
 use crate::state::feed::Feed;
 use crate::state::health::Health;
 use crate::state::inspector::Inspector;
+use crate::state::limits::LEASE_MS;
 use crate::state::schema::{query, row, text};
+use crate::state::shared::Shared;
 use crate::state::switches::Switches;
-use lab_runner::context::integer;
 
 /// A race that had a page ends when it has had none for this long. A reload takes less.
 const WITHOUT_PAGE_MAX: Duration = Duration::from_secs(10);
@@ -34,13 +35,14 @@ pub(super) struct Upkeep {
     switches: Arc<Switches>,
     inspector: Arc<Inspector>,
     health: Arc<Health>,
-    journal: Arc<Journal>,
+    observer: Arc<Observer>,
     feed: Arc<Feed>,
 }
 
 impl Upkeep {
     pub(super) fn new(wiring: &Wiring) -> Self {
-        let Wiring { engines, switches, inspector, health, journal, feed, .. } = wiring.clone();
+        let Wiring { shared, observer, .. } = wiring.clone();
+        let Shared { engines, switches, inspector, health, feed, .. } = shared;
         Self {
             last_step: Instant::now(),
             last_watched: None,
@@ -49,7 +51,7 @@ impl Upkeep {
             switches,
             inspector,
             health,
-            journal,
+            observer,
             feed,
         }
     }
@@ -96,7 +98,7 @@ impl Upkeep {
         }
         // The clients of ZooKeeper and Raft send their own heartbeats.
         if race.stock.takes_lease() && self.engines.locks == LEASE_TABLE {
-            let until_us = self.journal.now_us() + LEASE_MS * 1_000;
+            let until_us = self.observer.now_us() + LEASE_MS * 1_000;
             let values = [integer(until_us), text(&row(STOCK, race.product.as_str()).to_string())];
             let renew = query("update leases set until_us = $1 where id = $2 and until_us > 0", values);
             self.inspector.run(renew).await.map_err(|_| DATABASE_DOWN)?;

@@ -15,6 +15,7 @@ use crate::state::feed::Feed;
 use crate::state::health::Health;
 use crate::state::progress::Progress;
 use crate::state::schema::LAST_VERSION;
+use crate::state::shared::Shared;
 use crate::state::switches::Switches;
 
 /// The time from the start of random faults to their first cut.
@@ -51,7 +52,8 @@ struct Schedule {
 
 impl Cuts {
     pub(super) fn new(wiring: &Wiring, audit: Arc<Audit>) -> Self {
-        let Wiring { network, health, progress, results, switches, feed, .. } = wiring.clone();
+        let Wiring { shared, network, results, .. } = wiring.clone();
+        let Shared { health, progress, switches, feed, .. } = shared;
         let now = Instant::now();
         let schedule =
             Schedule { ends: None, next: now + FIRST_AFTER, suspended_until: now, last_struck_order: 0 };

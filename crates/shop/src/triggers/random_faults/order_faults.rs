@@ -7,12 +7,14 @@ use std::time::Duration;
 use parking_lot::Mutex;
 
 use super::random_below;
+use crate::faults::overlap::Overlap;
 use crate::faults::wiring::Wiring;
-use crate::observe::observer::Journal;
-use crate::services::orders::{OrderService, Request};
-use crate::services::placement::Overlap;
+use crate::observe::observer::Observer;
 use crate::state::error::ShopError;
+use crate::state::journal::Journal;
 use crate::state::progress::{Progress, TargetedFault};
+use crate::state::shared::Shared;
+use crate::traffic::storefront::{PlannedOrder, Storefront};
 use crate::triggers::lose_response;
 
 /// The cards of the deck from which faults are drawn, with their numbers. Unlike dice, a deck leaves no long gap between
@@ -52,16 +54,18 @@ pub(super) struct OrderFaults {
     reordered: Mutex<Option<u64>>,
     /// Whether a fault was aimed since the last withdrawal.
     has_aimed: AtomicBool,
-    orders: Arc<OrderService>,
+    orders: Arc<Storefront>,
     progress: Arc<Progress>,
     journal: Arc<Journal>,
+    observer: Arc<Observer>,
 }
 
 impl OrderFaults {
-    pub(super) fn new(wiring: &Wiring, orders: Arc<OrderService>) -> Self {
-        let Wiring { progress, journal, .. } = wiring.clone();
+    pub(super) fn new(wiring: &Wiring, orders: Arc<Storefront>) -> Self {
+        let Wiring { shared, observer, .. } = wiring.clone();
+        let Shared { progress, journal, .. } = shared;
         let (deck, reordered, has_aimed) = Default::default();
-        Self { deck, reordered, has_aimed, orders, progress, journal }
+        Self { deck, reordered, has_aimed, orders, progress, journal, observer }
     }
 
     pub(super) fn draw(&self) -> Option<OrderFault> {
@@ -80,12 +84,12 @@ impl OrderFaults {
         }
     }
 
-    pub(crate) async fn strike(&self, fault: OrderFault, request: Request) -> Result<(), ShopError> {
+    pub(crate) async fn strike(&self, fault: OrderFault, request: PlannedOrder) -> Result<(), ShopError> {
         match fault {
             OrderFault::Contention => self.contend(request).await,
             OrderFault::LostResponse => {
                 lose_response::order_unanswered(&self.orders, &self.journal, &request).await?;
-                let retry = Request { id: Some(self.progress.begin_with_random_fault(None)), ..request };
+                let retry = PlannedOrder { id: Some(self.progress.begin_with_random_fault(None)), ..request };
                 self.orders.order(&retry).await.map(drop)
             }
             OrderFault::Duplicate => {
@@ -95,14 +99,14 @@ impl OrderFaults {
         }
     }
 
-    fn aim(&self, fault: TargetedFault, request: Request) -> Request {
+    fn aim(&self, fault: TargetedFault, request: PlannedOrder) -> PlannedOrder {
         let id = self.progress.begin_with_random_fault(Some(fault));
         self.has_aimed.store(true, Ordering::SeqCst);
-        Request { id: Some(id), aim: Some(fault), ..request }
+        PlannedOrder { id: Some(id), aim: Some(fault), ..request }
     }
 
     /// Spares the order while another reordering is open. On RabbitMQ each delayed event occupies a prefetch slot.
-    fn aim_reordering(&self, request: Request) -> Request {
+    fn aim_reordering(&self, request: PlannedOrder) -> PlannedOrder {
         let mut reordered = self.reordered.lock();
         if reordered.is_some_and(|order| self.progress.is_in_flight(order)) {
             return request;
@@ -113,14 +117,14 @@ impl OrderFaults {
     }
 
     /// Places a burst of two orders.
-    async fn contend(&self, first: Request) -> Result<(), ShopError> {
+    async fn contend(&self, first: PlannedOrder) -> Result<(), ShopError> {
         let product = first.product.clone();
         let second = self.orders.own_request(Some(product.row.key.as_str())).await?;
         let _no_restock = product.orders.read().await;
         let overlap =
-            Arc::new(Overlap::new(2, self.journal.counters().lock_waits).waiting_at_most(RIVAL_WAIT_MAX));
-        let first = Request { overlap: Some(overlap.clone()), client: Some(0), ..first };
-        let second = Request { overlap: Some(overlap), client: Some(1), ..second };
+            Arc::new(Overlap::new(2, self.observer.counters().lock_waits).waiting_at_most(RIVAL_WAIT_MAX));
+        let first = PlannedOrder { overlap: Some(overlap.clone()), client: Some(0), ..first };
+        let second = PlannedOrder { overlap: Some(overlap), client: Some(1), ..second };
         let (one, other) = tokio::join!(self.orders.place(&first), self.orders.place(&second));
         one.and(other).map(drop)
     }
