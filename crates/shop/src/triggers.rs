@@ -1,6 +1,7 @@
 //! Lists the triggers, and runs them. Each has a file, places the orders that it needs, and aims its fault at one.
 
 mod add_partition;
+pub(crate) mod background;
 mod burst;
 mod carrier_down;
 mod crash;

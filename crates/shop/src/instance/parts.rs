@@ -57,6 +57,7 @@ use crate::traffic::intake::Intake;
 use crate::traffic::inventory::Inventory;
 use crate::traffic::storefront::Storefront;
 use crate::triggers::Triggers;
+use crate::triggers::background::Background;
 use crate::triggers::held_orders::HeldOrders;
 use crate::triggers::random_faults::RandomFaults;
 
@@ -83,7 +84,7 @@ pub(crate) struct Resources {
 pub(crate) struct Parts {
     wiring: Wiring,
     intake: Arc<Intake>,
-    customers: Arc<Customers>,
+    background: Arc<Background>,
     orders: Arc<Storefront>,
     inventory: Arc<Inventory>,
     locks: Arc<StockLocks>,
@@ -126,7 +127,7 @@ impl Parts {
         tasks.spawn(parts.audit.clone().run(resources.tempo.clone()));
         tasks.spawn(parts.triggers.held_orders().clone().release_abandoned());
         tasks.spawn(parts.consumers.clone().keep_pruning());
-        tasks.spawn(parts.customers.clone().run());
+        tasks.spawn(parts.background.clone().run());
         tasks.spawn(parts.random_faults.clone().run(resources.tempo.clone()));
         Ok(Arc::new(parts))
     }
@@ -198,8 +199,14 @@ impl Parts {
         let orders = Arc::new(Storefront::new(&wiring, service.clone(), inventory.clone()));
         let random_faults = Arc::new(RandomFaults::new(&wiring, orders.clone(), audit.clone()));
         let intake = Arc::new(Intake::new(&wiring, orders.clone(), audit.clone()));
-        let customers =
-            Arc::new(Customers::new(&wiring, intake.clone(), orders.clone(), random_faults.clone()));
+        let customers = Arc::new(Customers::new(&wiring, intake.clone(), orders.clone()));
+        let background = Arc::new(Background::new(
+            &wiring,
+            intake.clone(),
+            orders.clone(),
+            customers.clone(),
+            random_faults.clone(),
+        ));
         let triggers = Triggers::new(
             &wiring,
             orders.clone(),
@@ -207,12 +214,12 @@ impl Parts {
             outbox.clone(),
             audit.clone(),
             random_faults.clone(),
-            customers.clone(),
+            customers,
         );
         Self {
             wiring,
             intake,
-            customers,
+            background,
             orders,
             inventory,
             locks,

@@ -1,4 +1,4 @@
-//! Simulates the background customers, who arrive at an even rate, and send again when a response takes too long.
+//! Simulates the background customers, who send an order again when its response takes too long.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,89 +9,26 @@ use tokio::time::{Instant, timeout};
 use crate::faults::wiring::Wiring;
 use crate::observe::observer::Observer;
 use crate::state::error::ShopError;
-use crate::state::progress::Progress;
-use crate::state::race::Races;
 use crate::state::shared::Shared;
 use crate::state::switches::Switches;
 use crate::state::tasks::Tasks;
 use crate::traffic::intake::{Intake, Queued};
 use crate::traffic::storefront::{PlannedOrder, Sender, Storefront};
-use crate::triggers::random_faults::{OrderFault, RandomFaults};
-
-/// The generator wakes at most this often.
-const TICK_MIN: Duration = Duration::from_millis(2);
-/// After a delay, the orders of at most this much time are made up for.
-const CATCH_UP_MAX: Duration = Duration::from_millis(250);
 
 /// The background customers of one shop.
 pub(crate) struct Customers {
     intake: Arc<Intake>,
     orders: Arc<Storefront>,
-    random_faults: Arc<RandomFaults>,
     switches: Arc<Switches>,
-    progress: Arc<Progress>,
     observer: Arc<Observer>,
     tasks: Tasks,
-    races: Arc<Races>,
 }
 
 impl Customers {
-    pub(crate) fn new(
-        wiring: &Wiring,
-        intake: Arc<Intake>,
-        orders: Arc<Storefront>,
-        random_faults: Arc<RandomFaults>,
-    ) -> Self {
+    pub(crate) fn new(wiring: &Wiring, intake: Arc<Intake>, orders: Arc<Storefront>) -> Self {
         let Wiring { shared, observer, .. } = wiring.clone();
-        let Shared { switches, progress, tasks, races, .. } = shared;
-        Self { intake, orders, random_faults, switches, progress, observer, tasks, races }
-    }
-
-    /// Lets customers arrive for as long as the shop runs.
-    pub(crate) async fn run(self: Arc<Self>) {
-        let orders_per_s = || self.switches.orders_per_min() as f64 / 60.0;
-        let (mut due, mut last) = (0.0, Instant::now());
-        loop {
-            let rate = orders_per_s();
-            if rate == 0.0 {
-                self.switches.until_rate_changes().await;
-                last = Instant::now();
-                continue;
-            }
-            let wait = Duration::from_secs_f64((1.0 - due) / rate).max(TICK_MIN);
-            let _ = timeout(wait, self.switches.until_rate_changes()).await;
-            // Held until the orders are queued, so that the shop is not idle between a rate of 0 and its last order.
-            let _work = self.progress.work();
-            let now = Instant::now();
-            let elapsed = (now - std::mem::replace(&mut last, now)).min(wait + CATCH_UP_MAX);
-            due += rate.min(orders_per_s()) * elapsed.as_secs_f64();
-            while due >= 1.0 {
-                let fault = self.random_faults.draw();
-                due -= f64::from(fault.map_or(1, OrderFault::orders));
-                self.arrive(fault);
-            }
-        }
-    }
-
-    fn arrive(self: &Arc<Self>, fault: Option<OrderFault>) {
-        if self.races.pauses_traffic() {
-            return;
-        }
-        if self.intake.is_backed_up() {
-            return self.observer.count(|counters| counters.skipped_orders += 1);
-        }
-        let (Ok(queued), customers) = (self.intake.enqueue(), self.clone()) else { return };
-        self.tasks.spawn(async move {
-            // The journal counts refusals.
-            let Ok(request) = customers.orders.background_request().await else { return };
-            let Some(fault) = fault else { return customers.order(request, queued).await };
-            // A random fault scripts its customer, who therefore has no timeout of their own.
-            let began = Instant::now();
-            let is_placed = customers.random_faults.strike(fault, request).await.is_ok();
-            if is_placed && customers.patience().is_none_or(|patience| began.elapsed() <= patience) {
-                customers.observer.count(|counters| counters.answered_in_time += u64::from(fault.orders()));
-            }
-        });
+        let Shared { switches, tasks, .. } = shared;
+        Self { intake, orders, switches, observer, tasks }
     }
 
     /// Lets one more customer arrive for the trigger `action`, and returns when they have a response or have left.
@@ -104,11 +41,13 @@ impl Customers {
         Ok(())
     }
 
-    fn patience(&self) -> Option<Duration> {
+    /// How long a customer waits for a response. `None` means for ever.
+    pub(crate) fn patience(&self) -> Option<Duration> {
         self.switches.traffic().client_timeout_ms.map(Duration::from_millis)
     }
 
-    async fn order(&self, request: PlannedOrder, queued: Queued) {
+    /// Sends one customer's order, and records how long the customer has waited.
+    pub(crate) async fn order(&self, request: PlannedOrder, queued: Queued) {
         let began = Instant::now();
         self.send_until_answered(request, queued).await;
         self.observer.tally().iter_mut().for_each(|tally| tally.see_wait(began.elapsed()));
