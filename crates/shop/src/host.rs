@@ -5,3 +5,4 @@ pub(crate) mod budget;
 pub(crate) mod preview;
 pub(crate) mod registry;
 pub(crate) mod shop;
+pub(crate) mod watcher;

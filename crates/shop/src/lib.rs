@@ -31,6 +31,6 @@ pub use experiments::recording::record_side;
 pub use host::preview::{PREVIEW_UNWATCHED_MAX, PREVIEWS_MAX};
 pub use host::registry::Shops;
 pub use host::shop::Shop;
+pub use host::watcher::Watcher;
 pub use state::error::ShopError;
-pub use state::feed::Watcher;
 pub use state::limits::{Limits, ORDERS_IN_FLIGHT_MAX, OUTBOX_DEPTH_MAX, SHOPS_MAX, UNWATCHED_MAX};

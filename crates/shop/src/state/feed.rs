@@ -11,8 +11,6 @@ use serde::Serialize;
 use tokio::sync::Notify;
 use tokio::sync::broadcast::{self, error::RecvError};
 
-use crate::host::audience::Viewer;
-use crate::host::shop::Shop;
 use crate::state::clock::Clock;
 
 /// How far back samples reach.
@@ -235,77 +233,72 @@ impl Feed {
         history.frames = None;
     }
 
-    /// The first frame for a watcher, and a receiver of all that follow it.
-    fn join(
-        &self,
-        status: impl FnOnce() -> (Status, FrameDetails),
-    ) -> (Arc<str>, Option<broadcast::Receiver<Message>>) {
+    /// Asks the shop to produce the optional frames, which it does only while a watcher wants them.
+    pub(crate) fn register(&self, wanted: Wanted) -> Interest {
+        let mut interest = Interest { traces: None, flow: None };
+        if wanted.traces {
+            interest.traces = Some(self.trace_watchers.clone());
+        }
+        if wanted.flow {
+            interest.flow = Some(self.flow_watchers.clone());
+        }
+        interest
+    }
+
+    /// Subscribes a watcher. Its snapshot is taken under the feed's lock, so that it misses no frame after it.
+    pub(crate) fn join(&self, status: impl FnOnce() -> (Status, FrameDetails)) -> Subscription {
         let mut history = self.history.lock();
         // The snapshot may have a summary that no sample had, so the next sample must send its own.
         history.audit = None;
         if let Some(last_frame) = &history.last_frame {
-            return (last_frame.clone(), None);
+            return Subscription { first: Some(last_frame.clone()), frames: None };
         }
-        let (snapshot, frames) =
-            (history.snapshot(status()), history.frames.as_ref().map(|it| it.subscribe()));
+        let snapshot = history.snapshot(status());
+        let frames = history.frames.as_ref().map(broadcast::Sender::subscribe);
         drop(history);
-        (json(&snapshot), frames)
+        Subscription { first: Some(json(&snapshot)), frames }
     }
 }
 
-/// One client of a shop's feed. The shop runs on while it has a watcher.
-pub struct Watcher {
-    shop: Shop,
+/// Counts among the watchers of traces, of the flow or of both, until it is dropped.
+pub(crate) struct Interest {
+    traces: Option<Arc<()>>,
+    flow: Option<Arc<()>>,
+}
+
+impl Interest {
+    pub(crate) fn wanted(&self) -> Wanted {
+        Wanted { traces: self.traces.is_some(), flow: self.flow.is_some() }
+    }
+}
+
+/// The frames that are on their way to one watcher.
+pub(crate) struct Subscription {
+    /// The snapshot, until the watcher has taken it.
     first: Option<Arc<str>>,
+    /// `None` if the shop had already stopped when the watcher joined.
     frames: Option<broadcast::Receiver<Message>>,
-    /// `None` if it does not want traces.
-    trace_watcher: Option<Arc<()>>,
-    /// `None` if it does not want the flow.
-    flow_watcher: Option<Arc<()>>,
-    /// `None` while the client is a hidden page.
-    viewer: Option<Viewer>,
 }
 
-impl Watcher {
-    pub(crate) fn new(shop: Shop, wanted: Wanted) -> Self {
-        let trace_watcher = wanted.traces.then(|| shop.feed().trace_watchers.clone());
-        let flow_watcher = wanted.flow.then(|| shop.feed().flow_watchers.clone());
-        let join = || shop.feed().join(|| shop.snapshot());
-        let (first, frames) =
-            if wanted.flow { shop.parts().observer().flow().between_frames(join) } else { join() };
-        if wanted.traces {
-            shop.resend_ongoing_traces();
+/// The watcher was too slow and has missed frames, so it needs a new snapshot.
+pub(crate) struct FellBehind;
+
+impl Subscription {
+    /// The next wanted frame as JSON; `None` after the shop has stopped. It is cancel-safe.
+    pub(crate) async fn next(&mut self, wanted: Wanted) -> Result<Option<Arc<str>>, FellBehind> {
+        if let Some(first) = self.first.take() {
+            return Ok(Some(first));
         }
-        let viewer = Some(shop.audience().join());
-        Self { shop, first: Some(first), frames, trace_watcher, flow_watcher, viewer }
-    }
-
-    /// Notes that the client is a page, and whether it is on the screen. From then on, the shop's traffic pauses
-    /// while all its pages are hidden or closed, unless it has another watcher or gets requests.
-    pub fn set_page_visible(&mut self, is_visible: bool) {
-        let audience = self.shop.audience();
-        audience.note_page();
-        self.viewer = is_visible.then(|| audience.join());
-        self.shop.feed().wake();
-    }
-
-    /// The next [`Frame`] as JSON, a snapshot first; `None` after the shop has stopped. It is cancel-safe.
-    ///
-    /// A watcher of traces also gets [`TraceFrame`]s, and one of the flow [`FlowFrame`]s.
-    pub async fn next(&mut self) -> Option<Arc<str>> {
-        let wanted = Wanted { traces: self.trace_watcher.is_some(), flow: self.flow_watcher.is_some() };
-        while self.first.is_none() {
-            match self.frames.as_mut()?.recv().await {
+        let Some(frames) = &mut self.frames else { return Ok(None) };
+        loop {
+            match frames.recv().await {
                 Ok(Message { channel: Channel::Traces, .. }) if !wanted.traces => {}
                 Ok(Message { channel: Channel::Flow, .. }) if !wanted.flow => {}
-                Ok(Message { json, .. }) => return Some(json),
-                Err(RecvError::Closed) => return None,
-                Err(RecvError::Lagged(_)) => {
-                    *self = Self { viewer: self.viewer.take(), ..Self::new(self.shop.clone(), wanted) };
-                }
+                Ok(Message { json, .. }) => return Ok(Some(json)),
+                Err(RecvError::Closed) => return Ok(None),
+                Err(RecvError::Lagged(_)) => return Err(FellBehind),
             }
         }
-        self.first.take()
     }
 }
 
