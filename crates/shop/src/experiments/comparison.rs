@@ -16,12 +16,10 @@ use tokio::time::{Instant, timeout_at};
 use tokio_util::sync::CancellationToken;
 
 use self::scratch_shop::ScratchShop;
-use crate::host::registry::Registry;
-use crate::instance::parts::SERVICE_CONNECTIONS;
+use crate::instance::resources::{SERVICE_CONNECTIONS, Site};
 use crate::state::error::ShopError;
 
 pub(crate) use self::admission::Admission;
-pub(crate) use self::workload::Workload;
 
 /// A comparison is given up after this. An order would wait for a database that is down without end.
 const COMPARISON_MAX: Duration = Duration::from_secs(240);
@@ -49,9 +47,10 @@ impl RunningComparison {
     }
 }
 
-/// The settings that a comparison takes from its shop and its caller.
+/// The settings that a comparison takes from its server, its shop and its caller.
 pub(crate) struct Job {
-    pub registry: Arc<Registry>,
+    pub site: Site,
+    pub admission: Arc<Admission>,
     pub engines: Engines,
     pub owner_stopped: CancellationToken,
     pub rank: Priority,
@@ -83,7 +82,7 @@ impl Job {
     /// Starts the comparison in the background, unless another one runs on the server.
     pub(crate) fn start(self, id: u64) -> Result<RunningComparison, ShopError> {
         let ended = self.owner_stopped.child_token();
-        self.registry.comparing.admit(self.rank, ended.clone())?;
+        self.admission.admit(self.rank, ended.clone())?;
         let comparison = Comparison {
             id,
             plan: self.plan.clone(),
@@ -116,12 +115,12 @@ impl Job {
         comparison: &Mutex<Comparison>,
         cancelled: &CancellationToken,
     ) -> Result<bool, ShopError> {
-        let Some(_engines) = cancelled.run_until_cancelled(self.registry.comparing.engines()).await else {
+        let Some(_engines) = cancelled.run_until_cancelled(self.admission.engines()).await else {
             return Ok(false);
         };
         let deadline = Instant::now() + COMPARISON_MAX;
         for (index, (value, products)) in self.plan.rows().into_iter().enumerate() {
-            let shop = ScratchShop::open(&self.registry, &self.engines, self.plan.of_row(&value)).await?;
+            let shop = ScratchShop::open(&self.site, &self.engines, self.plan.of_row(&value)).await?;
             let show = |row| {
                 let rows = &mut comparison.lock().rows;
                 rows.truncate(index);

@@ -17,6 +17,7 @@ use crate::experiments::comparison::RunningComparison;
 use crate::host::budget;
 use crate::host::preview::PREVIEWS_MAX;
 use crate::host::shop::Shop;
+use crate::instance::resources::Site;
 use crate::state::error::ShopError;
 use crate::state::limits::{LEASE_MS, Limits};
 use crate::state::validation;
@@ -26,12 +27,9 @@ use crate::state::validation;
 pub struct Shops(pub(super) Arc<Registry>);
 
 pub(crate) struct Registry {
-    pub lab: LabRunner,
-    pub limits: Limits,
-    /// The duration of a lease on the stock.
-    pub lease_ms: u64,
+    pub site: Site,
     places: Mutex<BTreeMap<String, Slot>>,
-    pub comparing: comparison::Admission,
+    pub comparing: Arc<comparison::Admission>,
     pub budget: Arc<budget::Budget>,
 }
 
@@ -57,11 +55,9 @@ impl Shops {
 
     pub(crate) fn with_lease(lab: LabRunner, limits: Limits, lease_ms: u64) -> Self {
         Self(Arc::new(Registry {
-            lab,
-            limits,
-            lease_ms,
+            site: Site { lab, limits, lease_ms },
             places: Mutex::default(),
-            comparing: comparison::Admission::default(),
+            comparing: Arc::default(),
             budget: Arc::default(),
         }))
     }
@@ -104,8 +100,16 @@ impl Shops {
     /// # Errors
     /// When another comparison runs on this server.
     pub fn compare(&self, engines: Engines, stop: CancellationToken) -> Result<RunningComparison, ShopError> {
-        let (registry, rank) = (self.0.clone(), Priority::InTurn);
-        comparison::Job { registry, engines, owner_stopped: stop, rank, plan: Plan::default() }.start(1)
+        let rank = Priority::InTurn;
+        comparison::Job {
+            site: self.0.site.clone(),
+            admission: self.0.comparing.clone(),
+            engines,
+            owner_stopped: stop,
+            rank,
+            plan: Plan::default(),
+        }
+        .start(1)
     }
 
     /// The running shop with this id. The call counts as a request and keeps it running.
@@ -154,7 +158,7 @@ impl Registry {
         let mut taken = places.values().filter(|place| !place.is_preview);
         let count = taken.clone().count();
         let is_reserved = rank != Priority::First && taken.all(|place| place.rank != Priority::First);
-        (count + usize::from(is_reserved) >= self.limits.shops)
+        (count + usize::from(is_reserved) >= self.site.limits.shops)
             .then(|| self.longest_abandoned(places))
             .transpose()
     }
@@ -167,7 +171,7 @@ impl Registry {
             ShopError::Limit(format!(
                 "This server runs at most {} systems, and one place is reserved for the teacher. All are in use. \
                  Close another dashboard and try again in a minute, or delete a system.",
-                self.limits.shops
+                self.site.limits.shops
             ))
         })
     }

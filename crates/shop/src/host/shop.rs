@@ -4,7 +4,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use lab_runner::StartError;
 use lab_runner::runs::Priority;
 use model::shop::comparison::{Comparison, Plan, Request};
 use model::shop::load::Throttle;
@@ -25,7 +24,8 @@ use crate::host::audience::Audience;
 use crate::host::budget::{Budget, Claim};
 use crate::host::registry::{Registry, detached};
 use crate::host::watcher::Watcher;
-use crate::instance::parts::{CONNECTIONS, Parts, Resources};
+use crate::instance::parts::{Parts, open_parts};
+use crate::instance::resources::{Blueprint, Resources, TEAR_DOWN_MAX};
 use crate::state::error::ShopError;
 use crate::state::feed::{Feed, Wanted};
 use crate::state::limits::Limits;
@@ -42,8 +42,6 @@ const RESPONSE_WAIT_MAX: Duration = Duration::from_secs(30);
 /// An overloaded shop waits this long before it refuses an order. Clients that retry at once would otherwise take
 /// the processor from the orders that it has accepted.
 const BUSY_DELAY: Duration = Duration::from_secs(1);
-/// How long the engines may take to remove a shop.
-pub(crate) const TEAR_DOWN_MAX: Duration = Duration::from_secs(10);
 
 /// One standing shop; cheap to clone.
 #[derive(Clone)]
@@ -78,29 +76,14 @@ impl Shop {
         rank: Priority,
         registry: &Arc<Registry>,
     ) -> Result<Self, ShopError> {
-        let Engines { store, broker, locks } = settings.engine.clone();
-        let engine_names = model::spec::Engines { store, broker, locks };
-        let lease = Duration::from_millis(registry.lease_ms);
-        let engines = registry.lab.standing_engines(&id, &engine_names, CONNECTIONS, lease).await;
-        let engines = engines.map_err(|error| match error {
-            StartError::Full(sentence) => ShopError::Limit(sentence),
-            other => other.into(),
-        })?;
-        let (protections, traffic) =
-            (Protections::ON.with(settings.protections), Traffic::DEFAULT.with(settings.traffic));
-        let (switches, feed) = (Arc::new(Switches::new(protections, traffic)), Arc::new(Feed::new()));
-        let resources = Resources {
+        let blueprint = Blueprint {
             shop_id: id.clone(),
-            topics: AtomicU64::new(0),
-            engines,
-            engine_names,
-            switches: switches.clone(),
-            tempo: Arc::new(Tempo::new(switches.clone())),
-            feed: feed.clone(),
-            limits: registry.limits,
-            lease_ms: registry.lease_ms,
+            engines: settings.engine.clone(),
+            protections: Protections::ON.with(settings.protections),
+            traffic: Traffic::DEFAULT.with(settings.traffic),
         };
-        let parts = match Parts::open(&resources).await {
+        let resources = Resources::standing(&registry.site, blueprint).await?;
+        let parts = match open_parts(&resources).await {
             Ok(parts) => parts,
             Err(error) => {
                 resources.engines.tear_down().await;
@@ -117,14 +100,14 @@ impl Shop {
             id,
             registry: Arc::downgrade(registry),
             rank,
-            limits: registry.limits,
+            limits: registry.site.limits,
             budget: registry.budget.clone(),
             audience: Arc::new(Audience::new()),
             tempo: resources.tempo.clone(),
             engine: settings.engine,
             versions: EngineNames { store, broker, locks: locks.to_owned() },
-            switches,
-            feed,
+            switches: resources.switches.clone(),
+            feed: resources.feed.clone(),
             parts: Mutex::new(parts),
             resources: Some(resources).into(),
             comparisons: Comparisons::default(),
@@ -309,10 +292,17 @@ impl Shop {
         let registry = registry.ok_or(ShopError::Stopped)?;
         let engines =
             Engines { store: store.unwrap_or(&self.0.engine.store).into(), ..self.0.engine.clone() };
-        registry.lab.check_store(&engines.store)?;
+        registry.site.lab.check_store(&engines.store)?;
         self.0
             .comparisons
-            .start(Job { registry, engines, owner_stopped, rank, plan })
+            .start(Job {
+                site: registry.site.clone(),
+                admission: registry.comparing.clone(),
+                engines,
+                owner_stopped,
+                rank,
+                plan,
+            })
             .inspect(|_| self.0.feed.wake())
     }
 
@@ -515,7 +505,7 @@ impl Shop {
     fn lease_ms(&self, side: Option<&SideSpec>) -> Result<u64, ShopError> {
         let expires = side.is_some_and(|side| side.presses.iter().any(|it| it.description().expires_lease()));
         let is_short = expires && self.0.engine.locks == model::spec::LEASE_TABLE;
-        Ok(if is_short { SCENE_LEASE_MS } else { self.registry()?.lease_ms })
+        Ok(if is_short { SCENE_LEASE_MS } else { self.registry()?.site.lease_ms })
     }
 
     fn registry(&self) -> Result<Arc<Registry>, ShopError> {
@@ -528,13 +518,7 @@ impl Shop {
         let (resources, old) = (guard.as_mut().ok_or(ShopError::Stopped)?, self.parts());
         // The old parts run on if an engine is down.
         old.reach_database().await?;
-        // The server is asked, and not the topic, which NATS may have lost with its store.
-        if let Some(nats) = &resources.engines.nats {
-            nats.check_jetstream().await.map_err(|error| ShopError::Unavailable(error.into_sentence()))?;
-        }
-        if let Some(server) = &resources.engines.topic_server {
-            server.check().await.map_err(|error| ShopError::Unavailable(error.into_sentence()))?;
-        }
+        resources.check_broker().await?;
         resources.lease_ms = self.lease_ms(side)?;
         old.close().await;
         if let Some(side) = side {
@@ -542,7 +526,7 @@ impl Shop {
             self.registry()?.set_traffic(self.id(), traffic.orders_per_s)?;
             self.0.switches.replace(side.protections, traffic);
         }
-        match Parts::open(resources).await {
+        match open_parts(resources).await {
             Ok(parts) => {
                 *self.0.parts.lock() = parts.clone();
                 Ok(parts.announce_reset(|| self.snapshot()))

@@ -2,7 +2,6 @@
 
 use std::ops::Range;
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use model::journal::event::Value;
@@ -11,14 +10,11 @@ use model::shop::{Engines, Status};
 use tokio::time::{Instant, sleep, timeout};
 use uuid::Uuid;
 
-use crate::host::registry::Registry;
-use crate::host::shop::TEAR_DOWN_MAX;
-use crate::instance::parts::{CONNECTIONS, Parts, Resources};
+use crate::experiments::comparison::workload::Workload;
+use crate::instance::parts::{Parts, open_parts};
+use crate::instance::resources::{Blueprint, Resources, Site, TEAR_DOWN_MAX};
 use crate::observe::tally::Tally;
 use crate::state::error::ShopError;
-use crate::state::feed::Feed;
-use crate::state::switches::Switches;
-use crate::state::tempo::Tempo;
 
 /// The time between two samples.
 const TICK: Duration = Duration::from_millis(50);
@@ -39,23 +35,15 @@ pub(super) struct ScratchShop {
 
 impl ScratchShop {
     /// Starts a shop with the settings of `plan`.
-    pub(super) async fn open(registry: &Registry, engines: &Engines, plan: Plan) -> Result<Self, ShopError> {
-        let (id, lease) = (Uuid::now_v7().to_string(), Duration::from_millis(registry.lease_ms));
-        let Engines { store, locks, .. } = engines.clone();
-        let engine_names = model::spec::Engines { store, locks, broker: Engines::default().broker };
-        let switches = Arc::new(Switches::new(plan.protections, plan.traffic));
-        let resources = Resources {
-            engines: registry.lab.scratch_engines(&id, &engine_names, CONNECTIONS, lease).await?,
-            shop_id: id,
-            topics: AtomicU64::new(0),
-            engine_names,
-            tempo: Arc::new(Tempo::new(switches.clone())),
-            switches,
-            feed: Arc::new(Feed::new()),
-            limits: registry.limits,
-            lease_ms: registry.lease_ms,
+    pub(super) async fn open(site: &Site, engines: &Engines, plan: Plan) -> Result<Self, ShopError> {
+        let blueprint = Blueprint {
+            shop_id: Uuid::now_v7().to_string(),
+            engines: Engines { broker: Engines::default().broker, ..engines.clone() },
+            protections: plan.protections,
+            traffic: plan.traffic,
         };
-        match Parts::open(&resources).await {
+        let resources = Resources::scratch(site, blueprint).await?;
+        match open_parts(&resources).await {
             Ok(parts) => Ok(Self { plan, resources, parts }),
             Err(error) => {
                 resources.engines.tear_down().await;
@@ -72,7 +60,7 @@ impl ScratchShop {
         show: impl Fn(Measurement),
     ) -> Result<bool, ShopError> {
         let (workload, observer, load) =
-            (self.parts.workload(), self.parts.observer(), &self.plan.asks().load);
+            (Workload::new(self.parts.clone()), self.parts.observer(), &self.plan.asks().load);
         workload.prepare(load).await?;
         *observer.tally() = Some(Tally::default());
         self.sample()?;
@@ -90,7 +78,7 @@ impl ScratchShop {
             if let Some((Press { action, every_ms, .. }, due_us)) = load.press().zip(next_press_us)
                 && (due_us..window.end).contains(&observer.now_us())
             {
-                workload.press(self.parts.clone(), action.clone());
+                workload.press(action.clone());
                 next_press_us = every_ms.map(|ms| due_us + ms * 1_000);
             }
             if let Some(ended) = running.take_if(|it| it.is_finished()) {
