@@ -9,7 +9,7 @@ mod damage;
 mod decline_payment;
 mod duplicate;
 pub(crate) mod held_orders;
-mod hold;
+mod hold_actions;
 mod hold_writes;
 mod hot_key;
 pub(crate) mod lose_response;
@@ -40,7 +40,7 @@ use tokio::time::{Instant, timeout};
 
 use self::Start::{ByHolds, ByRace, ByShop, Checked, Plain, Queried};
 use self::add_partition::KeyMove;
-use self::hold::Holds;
+use self::hold_actions::Holds;
 use self::outage::Links;
 use self::press::Press;
 use self::read_back::Buyer;

@@ -3,7 +3,7 @@
 //! A random fault opens no result. The counters and the audit show its effect.
 
 mod cuts;
-mod order_faults;
+mod drawn_faults;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use std::time::Duration;
 use model::shop::{Action, Link};
 
 use self::cuts::Cuts;
-use self::order_faults::OrderFaults;
+use self::drawn_faults::OrderFaults;
 use crate::faults::wiring::Wiring;
 use crate::observe::audit::Audit;
 use crate::observe::results::Results;
@@ -22,7 +22,7 @@ use crate::state::switches::Switches;
 use crate::state::tempo::Tempo;
 use crate::traffic::storefront::{PlannedOrder, Storefront};
 
-pub(crate) use self::order_faults::OrderFault;
+pub(crate) use self::drawn_faults::OrderFault;
 
 /// No cut begins this soon after a press. From then on, the trigger's open result keeps cuts away.
 const CALM_AFTER_PRESS: Duration = Duration::from_secs(2);
