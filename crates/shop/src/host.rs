@@ -1,8 +1,11 @@
 //! Keeps many shops on one server, and shares its places and its processor time among them.
 
-pub(crate) mod audience;
-pub(crate) mod budget;
+mod audience;
+mod budget;
 pub(crate) mod preview;
-pub(crate) mod registry;
+mod registry;
 pub(crate) mod shop;
+pub(crate) mod shops;
+mod tenancy;
+mod throttler;
 pub(crate) mod watcher;

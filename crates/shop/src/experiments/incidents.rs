@@ -5,6 +5,7 @@
 mod history;
 
 use std::ops::RangeInclusive;
+use std::sync::Arc;
 use std::time::Duration;
 
 use lab_runner::runs::LabRunner;
@@ -15,7 +16,7 @@ use model::shop::{Action, ActionResult, AnomalyKind, DEAD_LETTERS, Settings, TAB
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::experiments::recording::on_new_shop;
-use crate::host::shop::Shop;
+use crate::instance::running::Instance;
 use crate::state::error::ShopError;
 use crate::state::products::SCARCE;
 
@@ -131,7 +132,7 @@ fn missed() -> ShopError {
 
 /// One case on its shop.
 struct CaseRun {
-    shop: Shop,
+    shop: Arc<Instance>,
     incident: &'static Incident,
     case: &'static Case,
     /// `None` for the small shop of a case without a seed.
@@ -240,7 +241,7 @@ impl CaseRun {
     async fn settled(&self, number: u64) -> Result<ActionResult, ShopError> {
         loop {
             self.until_idle().await;
-            let result = self.shop.action_result(number).ok_or(ShopError::Stopped)?;
+            let result = self.shop.parts().results().get(number).ok_or(ShopError::Stopped)?;
             if let Some(error) = &result.error {
                 return Err(ShopError::Unavailable(error.clone()));
             }

@@ -2,16 +2,18 @@
 
 mod player;
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use model::shop::scenes::SceneSpec;
-use model::shop::{PlayState, ScenePlay};
+use model::shop::scenes::{SceneSpec, SideSpec};
+use model::shop::{Engines, PlayState, ScenePlay, SceneRequest, Traffic};
 use parking_lot::Mutex;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
-use crate::host::shop::Shop;
+use crate::instance::running::{Instance, Preset};
 use crate::state::error::ShopError;
+use crate::state::validation;
 
 pub(crate) use self::player::SideRunner;
 
@@ -56,10 +58,30 @@ impl Plays {
         std::mem::take(&mut current.is_unsent).then(|| current.play.clone())
     }
 
+    /// Opens the requested side of a scene on the shop, unless the shop's engines cannot play it.
+    pub(crate) fn open(
+        self: &Arc<Self>,
+        shop: &Arc<Instance>,
+        request: &SceneRequest,
+    ) -> Result<ScenePlay, ShopError> {
+        let (scene, index) = validation::scene(request)?;
+        let side = &scene.sides[index];
+        let traffic = traffic_of(side);
+        for press in side.presses {
+            if let Some(need) = press.needs(side.protections, &traffic, shop.engines()) {
+                return Err(ShopError::NotNow(need.reason.into()));
+            }
+        }
+        let state = if request.play { PlayState::Playing } else { PlayState::Ready };
+        let play = self.start(shop.clone(), scene, index, state);
+        shop.feed().wake();
+        Ok(play)
+    }
+
     /// Replaces the current play with one of this side, which must exist, and runs it in the background.
-    pub(crate) fn start(
-        &self,
-        shop: Shop,
+    fn start(
+        self: &Arc<Self>,
+        shop: Arc<Instance>,
         scene: &'static SceneSpec,
         side: usize,
         state: PlayState,
@@ -69,7 +91,7 @@ impl Plays {
         let number = earlier.map_or(0, |earlier| earlier.play.number) + 1;
         let (play, signals) = (ScenePlay::new(number, scene.name, side, state), Signals::default());
         *current = Some(Current { play: play.clone(), signals: signals.clone(), is_unsent: true });
-        tokio::spawn(run(shop, scene, play.clone(), signals));
+        tokio::spawn(run(self.clone(), shop, scene, play.clone(), signals));
         play
     }
 
@@ -104,19 +126,38 @@ fn fail(play: &mut ScenePlay, reason: String) {
     (play.state, play.error) = (PlayState::Failed, Some(reason));
 }
 
+fn traffic_of(side: &SideSpec) -> Traffic {
+    Traffic::DEFAULT.with(side.settings().traffic)
+}
+
+/// The settings with which a shop on these engines plays a side.
+fn preset_of(side: &SideSpec, engines: &Engines) -> Preset {
+    let waits_for_expiry = side.presses.iter().any(|press| press.description().expires_lease());
+    // Only the lease table can shorten its leases. A lock service keeps the duration with which it was started.
+    let can_shorten = engines.locks == model::spec::LEASE_TABLE;
+    let lease_ms = if waits_for_expiry && can_shorten { Some(SCENE_LEASE_MS) } else { None };
+    Preset { protections: side.protections, traffic: traffic_of(side), lease_ms }
+}
+
 /// Prepares the shop for a play, and plays it if that was asked for.
-async fn run(shop: Shop, scene: &SceneSpec, mut play: ScenePlay, signals: Signals) {
+async fn run(
+    plays: Arc<Plays>,
+    shop: Arc<Instance>,
+    scene: &SceneSpec,
+    mut play: ScenePlay,
+    signals: Signals,
+) {
     let side = &scene.sides[play.side];
     let report = |play: &ScenePlay| {
-        if shop.plays().report(play, &signals) {
+        if plays.report(play, &signals) {
             shop.feed().wake();
         }
     };
     let mut preparing = Box::pin(async {
         let _prepared = signals.prepared.drop_guard_ref();
-        let turn = signals.cancelled.run_until_cancelled(shop.plays().preparing.lock()).await;
+        let turn = signals.cancelled.run_until_cancelled(plays.preparing.lock()).await;
         let _turn = turn.filter(|_| !signals.cancelled.is_cancelled())?;
-        Some(shop.prepare(side).await)
+        Some(shop.prepare(preset_of(side, shop.engines())).await)
     });
     let Ok(prepared) = timeout(PREPARE_MAX, &mut preparing).await else {
         let seconds = PREPARE_MAX.as_secs();

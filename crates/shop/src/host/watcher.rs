@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use crate::host::audience::Viewer;
-use crate::host::shop::Shop;
+use crate::host::audience::{Audience, Viewer};
+use crate::instance::running::Instance;
 use crate::state::feed::{FellBehind, Interest, Subscription, Wanted};
 
 /// One client of a shop's feed. The shop runs on while it has a watcher.
 pub struct Watcher {
-    shop: Shop,
+    instance: Arc<Instance>,
+    audience: Arc<Audience>,
     subscription: Subscription,
     interest: Interest,
     /// `None` while the client is a hidden page.
@@ -16,25 +17,26 @@ pub struct Watcher {
 }
 
 impl Watcher {
-    pub(super) fn new(shop: Shop, wanted: Wanted) -> Self {
-        let interest = shop.feed().register(wanted);
-        let join = || shop.feed().join(|| shop.snapshot());
+    pub(super) fn new(instance: Arc<Instance>, audience: Arc<Audience>, wanted: Wanted) -> Self {
+        let interest = instance.feed().register(wanted);
+        let join = || instance.feed().join(|| instance.snapshot());
         let subscription =
-            if wanted.flow { shop.parts().observer().flow().between_frames(join) } else { join() };
+            if wanted.flow { instance.parts().observer().flow().between_frames(join) } else { join() };
         if wanted.traces {
-            shop.resend_ongoing_traces();
+            // The new watcher has missed the first steps of the triggers that are still running.
+            let parts = instance.parts();
+            parts.observer().tracer().resend(|action| parts.results().is_ongoing(action));
         }
-        let viewer = Some(shop.audience().join());
-        Self { shop, subscription, interest, viewer }
+        let viewer = Some(audience.join());
+        Self { instance, audience, subscription, interest, viewer }
     }
 
     /// Notes that the client is a page, and whether it is on the screen. From then on, the shop's traffic pauses
     /// while all its pages are hidden or closed, unless it has another watcher or gets requests.
     pub fn set_page_visible(&mut self, is_visible: bool) {
-        let audience = self.shop.audience();
-        audience.note_page();
-        self.viewer = if is_visible { Some(audience.join()) } else { None };
-        self.shop.feed().wake();
+        self.audience.note_page();
+        self.viewer = if is_visible { Some(self.audience.join()) } else { None };
+        self.instance.feed().wake();
     }
 
     /// The next [`Frame`] as JSON, a snapshot first; `None` after the shop has stopped. It is cancel-safe.
@@ -56,6 +58,7 @@ impl Watcher {
     /// Starts again with a new snapshot. A hidden page stays hidden.
     fn rejoin(&mut self) {
         let viewer = self.viewer.take();
-        *self = Self { viewer, ..Self::new(self.shop.clone(), self.interest.wanted()) };
+        let joined = Self::new(self.instance.clone(), self.audience.clone(), self.interest.wanted());
+        *self = Self { viewer, ..joined };
     }
 }

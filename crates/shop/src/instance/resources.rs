@@ -66,7 +66,7 @@ pub(crate) struct Resources {
 
 impl Resources {
     /// Takes the engines for a shop that runs until it is stopped.
-    pub(crate) async fn standing(site: &Site, blueprint: Blueprint) -> Result<Self, ShopError> {
+    pub(super) async fn standing(site: &Site, blueprint: Blueprint) -> Result<Self, ShopError> {
         let names = blueprint.engine_names();
         let lease = Duration::from_millis(site.lease_ms);
         match site.lab.standing_engines(&blueprint.shop_id, &names, CONNECTIONS, lease).await {
@@ -100,7 +100,7 @@ impl Resources {
     }
 
     /// Checks that the broker's server answers. A topic cannot tell, because NATS may have lost it with its store.
-    pub(crate) async fn check_broker(&self) -> Result<(), ShopError> {
+    pub(super) async fn check_broker(&self) -> Result<(), ShopError> {
         if let Some(nats) = &self.engines.nats {
             nats.check_jetstream().await.map_err(|error| ShopError::Unavailable(error.into_sentence()))?;
         }

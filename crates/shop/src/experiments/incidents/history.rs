@@ -6,7 +6,7 @@ use model::shop::incidents::{Case, Incident, Plan, PurchaseKind, Scope, Tables};
 use model::shop::{Action, Process};
 
 use crate::faults::overlap::Overlap;
-use crate::host::shop::Shop;
+use crate::instance::running::Instance;
 use crate::state::error::ShopError;
 use crate::state::progress::TargetedFault;
 use crate::state::schema::{CANCELLED, LAST_VERSION, status};
@@ -15,7 +15,7 @@ use crate::traffic::storefront::PlannedOrder;
 
 /// Places one purchase after the other, so that only a strike's orders race for the stock. No purchase waits for the
 /// events of an earlier one, so the strikes take their time together.
-pub(super) async fn place(shop: &Shop, case: &Case, plan: &Plan) -> Result<(), ShopError> {
+pub(super) async fn place(shop: &Instance, case: &Case, plan: &Plan) -> Result<(), ShopError> {
     let parts = shop.parts();
     for purchase in &plan.purchases {
         let mut request = parts.orders().own_request(Some(purchase.product)).await?;
