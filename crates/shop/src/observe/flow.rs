@@ -39,7 +39,10 @@ struct Expiry {
     at_ms: u64,
 }
 
-/// The step that has raised one of the cards' counters. Its mark comes from the meter, so that the two always agree.
+/// The kind of step that has raised one of the counters on the dashboard's cards.
+///
+/// The marks of these steps are made from the counters, not from the traces, so that the picture and the cards always
+/// agree.
 pub(crate) fn counted_step(before: &Counters, after: &Counters) -> Option<StepKind> {
     if after.conflicts > before.conflicts {
         Some(StepKind::Conflict)
@@ -79,6 +82,7 @@ impl Flow {
             }
             return;
         };
+
         self.forget_old(at_ms);
         let keeps_sql = self.orders.len() < WITH_SQL_MAX;
         let steps = self.orders.entry(order).or_insert_with(|| {
@@ -89,10 +93,11 @@ impl Flow {
         });
         let known = steps.done.len();
         steps.see(entry);
+
         let mark = |step: &TraceStep| mark_of(step, &steps.done, actor, order, at_ms);
         for step in &steps.done[known..] {
             match step.kind {
-                // The meter supplies these three.
+                // These three get their marks below, from `counted`.
                 StepKind::Conflict | StepKind::DuplicateDropped | StepKind::LateIgnored => {}
                 // These move nothing in the picture.
                 StepKind::Read | StepKind::Locked | StepKind::Queued => {}
@@ -114,18 +119,22 @@ impl Flow {
         order: Option<u64>,
         product: Option<&str>,
     ) {
-        if self.feed.has_flow_watchers() {
-            let order = order.or_else(|| self.last_overwriter(product?));
-            let mut mark = FlowMark::new(MarkKind::Damage, self.feed.now_ms(), order);
-            (mark.anomaly, mark.product) = (Some(kind), product.map(Into::into));
-            for _ in 0..count {
-                self.selection.add(mark.clone());
-            }
+        if !self.feed.has_flow_watchers() {
+            return;
+        }
+        let order = order.or_else(|| self.last_overwriter(product?));
+        let mut mark = FlowMark::new(MarkKind::Damage, self.feed.now_ms(), order);
+        mark.anomaly = Some(kind);
+        mark.product = product.map(Into::into);
+        for _ in 0..count {
+            self.selection.add(mark.clone());
         }
     }
 
     pub(crate) fn set_tables(&mut self, tables: FlowTables) {
-        self.are_tables_sent &= self.tables.as_ref() == Some(&tables);
+        if self.tables.as_ref() != Some(&tables) {
+            self.are_tables_sent = false;
+        }
         self.tables = Some(tables);
     }
 
@@ -134,8 +143,9 @@ impl Flow {
         let now_ms = self.feed.now_ms();
         self.forget_old(now_ms);
         let mut frame = self.selection.take(now_ms);
-        if !std::mem::replace(&mut self.are_tables_sent, true) {
+        if !self.are_tables_sent {
             frame.tables = self.tables.clone();
+            self.are_tables_sent = true;
         }
         if !frame.marks.is_empty() || !frame.skipped.is_empty() || frame.tables.is_some() {
             self.feed.send_flow(&frame);
@@ -152,13 +162,22 @@ impl Flow {
     /// The steps of a recent order, if they are known from its request on.
     pub(crate) fn trace(&self, order: u64) -> Option<Trace> {
         let Steps { done, request_key, .. } = self.orders.get(&order)?;
+        if done.first()?.kind != StepKind::Requested {
+            return None;
+        }
         let mut steps = done.clone();
         if let Some(commit) = steps.iter_mut().find(|step| step.kind == StepKind::Committed) {
-            let has_same_key = |other: &Steps| request_key.is_some() && other.request_key == *request_key;
             commit.other_order =
-                self.orders.range(..order).find(|(_, other)| has_same_key(other)).map(|(id, _)| *id);
+                request_key.as_deref().and_then(|key| self.earlier_order_with_key(order, key));
         }
-        (done.first()?.kind == StepKind::Requested).then_some(Trace { order_id: order, steps })
+        Some(Trace { order_id: order, steps })
+    }
+
+    /// The first order before `order` whose request had this idempotency key.
+    fn earlier_order_with_key(&self, order: u64, key: &str) -> Option<u64> {
+        let mut earlier = self.orders.range(..order);
+        let (first, _) = earlier.find(|(_, steps)| steps.request_key.as_deref() == Some(key))?;
+        Some(*first)
     }
 
     /// The newest order that has replaced a write to a product's stock without having read it.
@@ -171,14 +190,18 @@ impl Flow {
     }
 
     fn forget_old(&mut self, now_ms: u64) {
-        while let Some(oldest) =
-            self.expiries.pop_front_if(|oldest| oldest.at_ms < now_ms || self.orders.len() > ORDERS_MAX)
-        {
+        while let Some(oldest) = self.expiries.front() {
+            let must_go = oldest.at_ms < now_ms || self.orders.len() > ORDERS_MAX;
+            if !must_go {
+                break;
+            }
             self.orders.remove(&oldest.order);
+            self.expiries.pop_front();
         }
     }
 
-    /// Without a watcher, the traces would get gaps and the tables would go out of date.
+    /// While nobody watches, the flow reads no entries. Traces that it kept would have gaps when the next watcher
+    /// comes, and the tables would be out of date.
     fn forget_all(&mut self) {
         self.tables = None;
         if !self.orders.is_empty() {
@@ -192,8 +215,12 @@ fn mark_of(step: &TraceStep, trace: &[TraceStep], actor: &str, order: u64, at_ms
     let times =
         |kind| trace.iter().filter(|other| other.kind == kind && other.version == step.version).count();
     let mut mark = FlowMark::new(MarkKind::Step(step.kind), at_ms, Some(order));
-    (mark.version, mark.partition, mark.consumer) = (step.version, step.partition, step.consumer);
-    mark.wait_ms = step.wait_ms.filter(|_| matches!(step.kind, StepKind::Retry | StepKind::CarrierRefused));
+    mark.version = step.version;
+    mark.partition = step.partition;
+    mark.consumer = step.consumer;
+    if matches!(step.kind, StepKind::Retry | StepKind::CarrierRefused) {
+        mark.wait_ms = step.wait_ms;
+    }
     match step.kind {
         _ if step.version.is_none() => mark.product = trace.first().and_then(|first| first.product.clone()),
         StepKind::Committed => mark.no_outbox = !step.in_outbox,
@@ -202,9 +229,11 @@ fn mark_of(step: &TraceStep, trace: &[TraceStep], actor: &str, order: u64, at_ms
             mark.copy = times(StepKind::Published) > 1;
         }
         _ if step.consumer.is_some() => {
+            // A delivery that follows a failed one is a retry, not a copy.
             let failed = times(StepKind::Rejected) + times(StepKind::DeadLettered);
             mark.copy = times(StepKind::Delivered) > failed + 1;
-            mark.late = times(StepKind::Delayed) > 0 || step.view.is_some_and(|view| view.to < view.from);
+            let sets_view_back = step.view.is_some_and(|view| view.to < view.from);
+            mark.late = times(StepKind::Delayed) > 0 || sets_view_back;
         }
         _ => {}
     }

@@ -16,8 +16,13 @@ const RANDOM_NOTICES_APART_US: u64 = 10_000_000;
 /// This many events that reached the view are remembered, to tell a duplicate from a late event.
 const APPLIED_MAX: usize = 8_192;
 
-/// A notice's kind, name and sentence.
-pub(crate) type NoticeDraft = (NoticeKind, &'static str, String);
+/// A notice that the feed has yet to send.
+pub(crate) struct NoticeDraft {
+    pub kind: NoticeKind,
+    /// The name of the counter that the notice is about.
+    pub name: &'static str,
+    pub text: String,
+}
 
 #[derive(Clone, Default)]
 pub(crate) struct Meter {
@@ -31,70 +36,30 @@ pub(crate) struct Meter {
 }
 
 impl Meter {
-    /// Counts an entry, and returns a notice if it deserves one. `is_random` tells the orders of random faults.
+    /// Counts an entry, and returns a notice if it deserves one. `is_random` says whether only random faults strike an
+    /// order. Such an order gets a notice less often.
     pub(crate) fn see(&mut self, entry: &Entry, is_random: impl Fn(u64) -> bool) -> Option<NoticeDraft> {
         let name = self.count(entry)?;
         let order = order_of(entry.operation.as_ref()?)?;
-        let (last_notice_us, apart_us) = if is_random(order) {
-            (&mut self.last_random_notice_us, RANDOM_NOTICES_APART_US)
-        } else {
-            (&mut self.last_notice_us, NOTICES_APART_US)
-        };
+        let is_random = is_random(order);
+        let apart_us = if is_random { RANDOM_NOTICES_APART_US } else { NOTICES_APART_US };
+        let last_notice_us =
+            if is_random { &mut self.last_random_notice_us } else { &mut self.last_notice_us };
         if last_notice_us.get(name).is_some_and(|last| entry.at_us < last + apart_us) {
             return None;
         }
         last_notice_us.insert(name, entry.at_us);
-        let (kind, text) = match &entry.event {
-            Event::Conflict { row, .. } => (
-                NoticeKind::Prevented,
-                format!("Version conflict on {}: an attempt of order {order} was rolled back.", row.key),
-            ),
-            Event::Fenced { row, .. } => (
-                NoticeKind::Prevented,
-                format!("The fence on {} refused the write of order {order}.", row.key),
-            ),
-            Event::Blocked { lock, .. } => {
-                (NoticeKind::Prevented, format!("Order {order} waited for {lock}."))
-            }
-            Event::LeaseRefused { lease, .. } => {
-                (NoticeKind::Prevented, format!("Order {order} waited for the lease on {lease}."))
-            }
-            Event::CallAnswered { body, .. } => {
-                let first = body.get("order")?;
-                (
-                    NoticeKind::Prevented,
-                    format!("The idempotency key matched: the retry got order {first} again."),
-                )
-            }
-            Event::Stored { row, .. } if row.table == INBOX => {
-                (NoticeKind::Prevented, format!("The inbox dropped a duplicate event of order {order}."))
-            }
-            Event::Stored { row, .. } if row.table == BUFFER => {
-                (NoticeKind::Prevented, format!("An early event of order {order} waits in the buffer."))
-            }
-            Event::Stored { row, .. } if row.table == COMPENSATIONS => {
-                (NoticeKind::Prevented, format!("A compensation returned the unit of order {order}."))
-            }
-            Event::Stored { .. } => (
-                NoticeKind::Prevented,
-                format!("The version check kept a late event out of the view of order {order}."),
-            ),
-            Event::DeadLettered(letter) => {
-                let times = if letter.deliveries == 1 {
-                    "once".into()
-                } else {
-                    format!("{} times", letter.deliveries)
-                };
-                (NoticeKind::Fault, format!("An event of order {order} failed {times} and is a dead letter."))
-            }
-            _ => return None,
-        };
-        Some((kind, name, text))
+
+        let text = notice_text(&entry.event, order)?;
+        let is_dead_letter = matches!(entry.event, Event::DeadLettered(_));
+        let kind = if is_dead_letter { NoticeKind::Fault } else { NoticeKind::Prevented };
+        Some(NoticeDraft { kind, name, text })
     }
 
     /// Raises the counter that the entry belongs to. Returns its name if it is worth a notice.
     pub(crate) fn count(&mut self, entry: &Entry) -> Option<&'static str> {
-        let (counters, operation) = (&mut self.counters, entry.operation.clone().unwrap_or_default());
+        let counters = &mut self.counters;
+        let operation = entry.operation.clone().unwrap_or_default();
         let (counter, name) = match &entry.event {
             Event::Published { .. } => (&mut counters.published, None),
             Event::Acked { .. } => {
@@ -119,8 +84,8 @@ impl Meter {
             Event::Conflict { .. } => (&mut counters.conflicts, Some("conflicts")),
             // On SQLite every writer waits for the one lock; only a buyer's wait says something about a protection.
             Event::Blocked { .. } => {
-                let is_for_stock =
-                    entry.step.as_ref().is_some_and(|it| it.starts_with("begin") || it.starts_with("read"));
+                let label = entry.step.as_deref().unwrap_or_default();
+                let is_for_stock = label.starts_with("begin") || label.starts_with("read");
                 (&mut counters.lock_waits, is_for_stock.then_some("lock_waits"))
             }
             Event::LeaseRefused { .. } if self.waiting.insert(operation.clone()) => {
@@ -154,4 +119,41 @@ impl Meter {
         *counter += 1;
         name
     }
+}
+
+/// The sentence of the notice about an event that [`Meter::count`] has found worth one.
+fn notice_text(event: &Event, order: u64) -> Option<String> {
+    let text = match event {
+        Event::Conflict { row, .. } => {
+            format!("Version conflict on {}: an attempt of order {order} was rolled back.", row.key)
+        }
+        Event::Fenced { row, .. } => format!("The fence on {} refused the write of order {order}.", row.key),
+        Event::Blocked { lock, .. } => format!("Order {order} waited for {lock}."),
+        Event::LeaseRefused { lease, .. } => format!("Order {order} waited for the lease on {lease}."),
+        Event::CallAnswered { body, .. } => {
+            let first = body.get("order")?;
+            format!("The idempotency key matched: the retry got order {first} again.")
+        }
+        Event::Stored { row, .. } if row.table == INBOX => {
+            format!("The inbox dropped a duplicate event of order {order}.")
+        }
+        Event::Stored { row, .. } if row.table == BUFFER => {
+            format!("An early event of order {order} waits in the buffer.")
+        }
+        Event::Stored { row, .. } if row.table == COMPENSATIONS => {
+            format!("A compensation returned the unit of order {order}.")
+        }
+        Event::Stored { .. } => {
+            format!("The version check kept a late event out of the view of order {order}.")
+        }
+        Event::DeadLettered(letter) => {
+            let times = match letter.deliveries {
+                1 => "once".to_owned(),
+                deliveries => format!("{deliveries} times"),
+            };
+            format!("An event of order {order} failed {times} and is a dead letter.")
+        }
+        _ => return None,
+    };
+    Some(text)
 }

@@ -22,12 +22,15 @@ use crate::state::feed::Feed;
 /// Entries are read in batches this far apart: waking for each would cost more than reading it.
 const READ_EVERY: Duration = Duration::from_millis(2);
 
-/// The reading end of one shop's journal. Entries are dropped once they have been read.
+/// Reads one shop's journal, and owns what is made of its entries.
+///
+/// A shop runs without end, so the journal is not stored. An entry is dropped once it has been read, unless a result
+/// or the evidence log keeps it.
 pub(crate) struct Observer {
     recorder: Recorder,
     meter: Mutex<Meter>,
     timings: Mutex<Timings>,
-    /// `None` unless the shop is a comparison's.
+    /// `None` unless a comparison measures this shop.
     tally: Mutex<Option<Tally>>,
     flow: Mutex<Flow>,
     tracer: Mutex<Tracer>,
@@ -40,9 +43,19 @@ pub(crate) struct Observer {
 
 impl Observer {
     pub(crate) fn new(recorder: Recorder, results: Arc<Results>, feed: Arc<Feed>) -> Self {
-        let (meter, timings, tally, tracer, evidence, last_read) = Default::default();
-        let flow = Mutex::new(Flow::new(feed.clone(), recorder.elapsed_us()));
-        Self { recorder, meter, timings, tally, flow, tracer, evidence, last_read, results, feed }
+        let flow = Flow::new(feed.clone(), recorder.elapsed_us());
+        Self {
+            recorder,
+            meter: Mutex::default(),
+            timings: Mutex::default(),
+            tally: Mutex::default(),
+            flow: Mutex::new(flow),
+            tracer: Mutex::default(),
+            evidence: Mutex::default(),
+            last_read: watch::Sender::default(),
+            results,
+            feed,
+        }
     }
 
     /// The time on the journal's clock.
@@ -113,11 +126,16 @@ impl Observer {
 
     /// Adds entries to the counters, the timings and the flow, and returns the notices that they deserve.
     fn measure(&self, entries: &[Entry]) -> Vec<NoticeDraft> {
-        let (mut flow, mut meter, mut timings) = (self.flow(), self.meter.lock(), self.timings.lock());
-        let (mut notices, mut tally) = (Vec::new(), self.tally());
+        let mut flow = self.flow();
+        let mut meter = self.meter.lock();
+        let mut timings = self.timings.lock();
+        let mut tally = self.tally();
+        let mut notices = Vec::new();
         for entry in entries {
             let handling_us = timings.see(entry);
-            tally.iter_mut().for_each(|tally| tally.see(entry, handling_us));
+            if let Some(tally) = tally.as_mut() {
+                tally.see(entry, handling_us);
+            }
             let before = meter.counters;
             notices.extend(meter.see(entry, |order| self.results.is_left_to_random_faults(order)));
             flow.see(entry, counted_step(&before, &meter.counters));
@@ -125,23 +143,33 @@ impl Observer {
         notices
     }
 
+    /// Shows entries to the tracer, and then moves them into the evidence log.
+    fn trace_and_keep(&self, entries: &mut Vec<Entry>) {
+        let wants_background = self.feed.has_trace_watchers();
+        let mut tracer = self.tracer();
+        for entry in entries.iter() {
+            tracer.see(entry, wants_background);
+        }
+        // The tracer stays locked. An order that joins a trigger gets its earlier entries from the evidence log, and
+        // its later ones from the loop above. If it could join between the two loops, its trace would miss this batch.
+        let mut evidence = self.evidence();
+        for entry in entries.drain(..) {
+            evidence.see(entry);
+        }
+    }
+
     /// Reads the entries for as long as the shop runs.
-    pub(crate) async fn read(self: Arc<Self>, mut observer: mpsc::Receiver<Entry>) {
+    pub(crate) async fn read(self: Arc<Self>, mut journal: mpsc::Receiver<Entry>) {
         let mut entries = Vec::new();
-        while observer.recv_many(&mut entries, QUEUE_MAX).await > 0 {
-            let last = entries.last().map_or(0, |entry| entry.seq);
+        while journal.recv_many(&mut entries, QUEUE_MAX).await > 0 {
+            let last_seq = entries.last().map_or(0, |entry| entry.seq);
             let notices = self.measure(&entries);
             self.results.count(&entries);
-            {
-                let wants_background = self.feed.has_trace_watchers();
-                let mut tracer = self.tracer();
-                entries.iter().for_each(|entry| tracer.see(entry, wants_background));
-                // Under the tracer's lock, so that an order that joins a trigger finds each entry in exactly one of them.
-                let mut evidence = self.evidence();
-                entries.drain(..).for_each(|entry| evidence.see(entry));
+            self.trace_and_keep(&mut entries);
+            for NoticeDraft { kind, name, text } in notices {
+                self.feed.notice(kind, name, text);
             }
-            notices.into_iter().for_each(|(kind, name, text)| self.feed.notice(kind, name, text));
-            self.last_read.send_replace(last);
+            self.last_read.send_replace(last_seq);
             sleep(READ_EVERY).await;
         }
     }

@@ -15,7 +15,9 @@ const SLICES: u64 = 6;
 /// A point of a curve covers this long before it.
 const POINT_US: u64 = 1_000_000;
 
-/// The failure of an engine that an event shows. Orders retry across it, so it would pass for a slow protection.
+/// Describes the failure of the database or the lock service that an event shows, if it shows one.
+///
+/// Orders retry until such a failure is over. Unless it is reported, it looks like a slow protection.
 fn engine_failure(event: &Event) -> Option<String> {
     match event {
         // Contention is what the comparison measures.
@@ -50,24 +52,34 @@ pub(crate) struct Tally {
     longest_wait: Duration,
 }
 
+/// A percentile of times in microseconds. The result is in milliseconds.
 fn percentile(mut times: Vec<u64>, percent: usize) -> Option<f64> {
     times.sort_unstable();
-    times.get((times.len() * percent).div_ceil(100).saturating_sub(1)).map(|us| *us as f64 / 1e3)
+    let rank = (times.len() * percent).div_ceil(100);
+    let time_us = times.get(rank.saturating_sub(1))?;
+    Some(*time_us as f64 / 1e3)
 }
 
 impl Tally {
     /// Counts an entry. `handling_us` is the time that its event has taken, if the entry is the first handling.
     pub(crate) fn see(&mut self, entry: &Entry, handling_us: Option<u64>) {
-        let (began, at) = (entry.began_us.unwrap_or(entry.at_us), entry.at_us);
-        self.failure = self.failure.take().or_else(|| engine_failure(&entry.event));
-        self.handlings.extend(handling_us.map(|took| at.saturating_sub(took)..at));
+        let at = entry.at_us;
+        let began = entry.began_us.unwrap_or(at);
+        if self.failure.is_none() {
+            self.failure = engine_failure(&entry.event);
+        }
+        if let Some(took) = handling_us {
+            self.handlings.push(at.saturating_sub(took)..at);
+        }
         match &entry.event {
             Event::Conflict { .. } => self.conflicts_at.push(at),
             Event::Thought { for_us } => self.payment_checks.push(began..began + for_us),
             Event::Acked { .. } => self.busy_consumers.extend(entry.actor.as_deref().and_then(consumer_of)),
             Event::OperationEnded { outcome } => {
                 self.response_times.push(at.saturating_sub(began));
-                self.placed_at.extend((*outcome == Outcome::Done).then_some(at));
+                if *outcome == Outcome::Done {
+                    self.placed_at.push(at);
+                }
             }
             _ => {}
         }
@@ -86,9 +98,11 @@ impl Tally {
         window: &Range<u64>,
         status: &Status,
     ) -> Measurement {
-        let (question, counters, gauges) = (plan.asks(), status.sample.counters, &status.sample.gauges);
-        let (start, now) =
-            (self.samples.first().map_or(0, |it| it.0), self.samples.last().map_or(0, |it| it.0));
+        let question = plan.asks();
+        let counters = status.sample.counters;
+        let gauges = &status.sample.gauges;
+        let start = self.samples.first().map_or(0, |(at, _)| *at);
+        let now = self.samples.last().map_or(0, |(at, _)| *at);
         let window = window.start.min(now)..window.end.min(now);
         let read = |source, time: &Range<u64>| self.read(source, time, plan.traffic.consumers);
         // A count is taken at the very end, when the audit has caught up.
@@ -139,55 +153,75 @@ impl Tally {
     }
 
     pub(crate) fn mean_lateness(&self) -> Duration {
-        self.lateness.iter().sum::<Duration>() / u32::try_from(self.lateness.len().max(1)).unwrap_or(u32::MAX)
+        let total: Duration = self.lateness.iter().sum();
+        let ticks = u32::try_from(self.lateness.len()).unwrap_or(u32::MAX);
+        total / ticks.max(1)
     }
 
+    /// The stretches whose values are compared for the noise: the bursts, or else equal parts of the window.
     fn slices(&self, window: &Range<u64>) -> Vec<Range<u64>> {
+        if !self.bursts.is_empty() {
+            return self.bursts.clone();
+        }
         let length = (window.end - window.start) / SLICES;
-        let equal =
-            (0..SLICES).map(|number| window.start + number * length..window.start + (number + 1) * length);
-        if self.bursts.is_empty() { equal.collect() } else { self.bursts.clone() }
+        let start_of = |slice| window.start + slice * length;
+        (0..SLICES).map(|slice| start_of(slice)..start_of(slice + 1)).collect()
     }
 
     /// A number over some time; `None` if that time has nothing to measure.
     fn read(&self, source: Source, time: &Range<u64>, consumers: u64) -> Option<f64> {
-        let until = |us: u64| &self.samples[..self.samples.partition_point(|(at, _)| *at <= us)];
-        let per_second = |count: f64, us: u64| (us > 0).then(|| count * 1e6 / us as f64);
-        let bursts =
-            Vec::from_iter(self.bursts.iter().filter(|it| time.start <= it.start && it.end <= time.end));
-        let for_each_burst = |sum: f64| (!bursts.is_empty()).then(|| sum / bursts.len() as f64);
         match source {
             Source::Rate(read) => {
-                let ((from_us, from), (to_us, to)) = (until(time.start).last()?, until(time.end).last()?);
-                per_second(read(to).saturating_sub(read(from)) as f64, to_us - from_us)
+                let (from_us, from) = self.samples_until(time.start).last()?;
+                let (to_us, to) = self.samples_until(time.end).last()?;
+                let growth = read(to).saturating_sub(read(from));
+                per_second(growth as f64, to_us - from_us)
             }
-            Source::Count(read) => until(time.end).last().map(|(_, sample)| read(sample) as f64),
+            Source::Count(read) => {
+                let (_, newest) = self.samples_until(time.end).last()?;
+                Some(read(newest) as f64)
+            }
             Source::Peak(read) => {
-                until(time.end).iter().map(|(_, sample)| read(sample)).max().map(|it| it as f64)
+                let peak = self.samples_until(time.end).iter().map(|(_, sample)| read(sample)).max()?;
+                Some(peak as f64)
             }
             Source::Orders => per_second(within(&self.placed_at, time), time.end - time.start),
-            Source::WastedAttempts => {
-                for_each_burst(bursts.iter().map(|it| within(&self.conflicts_at, it)).sum())
-            }
-            Source::BurstMs => for_each_burst(bursts.iter().map(|it| (it.end - it.start) as f64 / 1e3).sum()),
+            Source::WastedAttempts => self.mean_of_bursts(time, |burst| within(&self.conflicts_at, burst)),
+            Source::BurstMs => self.mean_of_bursts(time, |burst| (burst.end - burst.start) as f64 / 1e3),
             Source::HandlingMs => self.handling_ms(time, 50),
             Source::LongestWaitMs => Some(self.longest_wait.as_secs_f64() * 1e3),
             Source::IdleConsumers => Some(consumers.saturating_sub(self.busy_consumers.len() as u64) as f64),
         }
     }
 
-    fn handling_ms(&self, time: &Range<u64>, percent: usize) -> Option<f64> {
-        percentile(
-            self.handlings.iter().filter(|it| time.contains(&it.end)).map(|it| it.end - it.start).collect(),
-            percent,
-        )
+    fn samples_until(&self, end_us: u64) -> &[(u64, Sample)] {
+        let count = self.samples.partition_point(|(at, _)| *at <= end_us);
+        &self.samples[..count]
     }
 
+    /// The mean of a value over the bursts that lie wholly in some time; `None` if there is no such burst.
+    fn mean_of_bursts(&self, time: &Range<u64>, value_of: impl Fn(&Range<u64>) -> f64) -> Option<f64> {
+        let bursts = self.bursts.iter().filter(|burst| time.start <= burst.start && burst.end <= time.end);
+        let values: Vec<f64> = bursts.map(value_of).collect();
+        if values.is_empty() {
+            return None;
+        }
+        Some(values.iter().sum::<f64>() / values.len() as f64)
+    }
+
+    fn handling_ms(&self, time: &Range<u64>, percent: usize) -> Option<f64> {
+        let ended = self.handlings.iter().filter(|handling| time.contains(&handling.end));
+        let times_us = ended.map(|handling| handling.end - handling.start).collect();
+        percentile(times_us, percent)
+    }
+
+    /// The most payment checks that ran at the same time.
     fn checks_at_once(&self) -> u64 {
         let mut changes: Vec<(u64, i64)> =
             self.payment_checks.iter().flat_map(|check| [(check.start, 1), (check.end, -1)]).collect();
         changes.sort_unstable();
-        let (mut running, mut most) = (0, 0_i64);
+        let mut running = 0;
+        let mut most = 0_i64;
         for (_, change) in changes {
             running += change;
             most = most.max(running);
@@ -196,16 +230,26 @@ impl Tally {
     }
 }
 
+fn per_second(count: f64, elapsed_us: u64) -> Option<f64> {
+    if elapsed_us == 0 {
+        return None;
+    }
+    Some(count * 1e6 / elapsed_us as f64)
+}
+
 /// The number of these times that lie in a range.
 fn within(times: &[u64], range: &Range<u64>) -> f64 {
     times.iter().filter(|at| range.contains(*at)).count() as f64
 }
 
 fn standard_error(values: &[f64]) -> f64 {
+    if values.len() < 2 {
+        return 0.0;
+    }
     let count = values.len() as f64;
     let mean = values.iter().sum::<f64>() / count;
     let squares: f64 = values.iter().map(|value| (value - mean).powi(2)).sum();
-    if values.len() < 2 { 0.0 } else { (squares / (count * (count - 1.0))).sqrt() }
+    (squares / (count * (count - 1.0))).sqrt()
 }
 
 fn rounded(value: f64) -> f64 {

@@ -32,8 +32,8 @@ struct Time {
 
 impl Window {
     fn add(&mut self, began_us: u64, ended_us: u64) {
-        while self.0.len() >= TIMES_MAX || self.0.front().is_some_and(|it| it.ended_us + WINDOW_US < ended_us)
-        {
+        let is_too_old = |time: &Time| time.ended_us + WINDOW_US < ended_us;
+        while self.0.len() >= TIMES_MAX || self.0.front().is_some_and(is_too_old) {
             self.0.pop_front();
         }
         self.0.push_back(Time { ended_us, took_us: ended_us.saturating_sub(began_us) });
@@ -41,7 +41,10 @@ impl Window {
 
     /// The percentiles, unless the newest time has ended before `since_us`.
     fn percentiles(&self, since_us: u64) -> Option<Latency> {
-        self.0.back().filter(|newest| newest.ended_us >= since_us)?;
+        let newest = self.0.back()?;
+        if newest.ended_us < since_us {
+            return None;
+        }
         let mut times: Vec<u64> = self.0.iter().map(|time| time.took_us).collect();
         times.sort_unstable();
         let percentile = |percent: usize| times[(times.len() * percent).div_ceil(100) - 1];
@@ -53,36 +56,47 @@ impl Window {
 pub(crate) struct Timings {
     responses: Window,
     handling: Window,
-    /// By order and version, the commit of each event that no consumer has handled.
+    /// By order and version, the time of the commit of each event that no consumer has handled.
     unhandled: BTreeMap<(u64, u8), u64>,
+}
+
+/// The order and the version of the event that an entry is about. A request writes its order's first event.
+fn event_of(entry: &Entry) -> Option<(u64, u8)> {
+    let operation = entry.operation.as_deref()?;
+    let order = order_of(operation)?;
+    let version = version_of(operation).unwrap_or(1);
+    Some((order, version))
 }
 
 impl Timings {
     /// Returns the time that an event has taken from its commit, if the entry is its first handling.
     pub(crate) fn see(&mut self, entry: &Entry) -> Option<u64> {
         let actor = entry.actor.as_deref().unwrap_or_default();
-        let event = || {
-            let operation = entry.operation.as_deref()?;
-            Some((order_of(operation)?, version_of(operation).unwrap_or(1)))
-        };
         match &entry.event {
             Event::OperationEnded { .. } if let Some(began_us) = entry.began_us => {
                 self.responses.add(began_us, entry.at_us);
             }
-            // An event is listed before its commit, whose entry may come after that of a fast consumer.
+            // A fast consumer may record its commit before the order service records its own. The event is therefore
+            // listed at its write already, and its time is corrected at the commit.
             Event::Stored { row, effect, .. } if row.table == ORDERS && *effect != Effect::Unchanged => {
-                self.unhandled.extend(event().map(|event| (event, entry.at_us)));
+                if let Some(event) = event_of(entry) {
+                    self.unhandled.insert(event, entry.at_us);
+                }
                 if self.unhandled.len() > UNHANDLED_MAX {
                     self.unhandled.pop_first();
                 }
             }
             Event::Committed if actor.starts_with(SERVICE_ACTOR) => {
-                if let Some(committed_us) = event().and_then(|event| self.unhandled.get_mut(&event)) {
+                if let Some(event) = event_of(entry)
+                    && let Some(committed_us) = self.unhandled.get_mut(&event)
+                {
                     *committed_us = entry.at_us;
                 }
             }
             Event::Committed if consumer_of(actor).is_some() => {
-                if let Some(committed_us) = event().and_then(|event| self.unhandled.remove(&event)) {
+                if let Some(event) = event_of(entry)
+                    && let Some(committed_us) = self.unhandled.remove(&event)
+                {
                     self.handling.add(committed_us, entry.at_us);
                     return Some(entry.at_us.saturating_sub(committed_us));
                 }
@@ -112,7 +126,8 @@ mod tests {
     fn slow_times_leave_the_window_within_two_seconds() {
         let mut window = Window::default();
         for ended_us in (1..=100).map(|tick| tick * 50_000) {
-            window.add(ended_us - if ended_us <= 3_000_000 { 40_000 } else { 1_000 }, ended_us);
+            let took_us = if ended_us <= 3_000_000 { 40_000 } else { 1_000 };
+            window.add(ended_us - took_us, ended_us);
         }
         assert_eq!(window.percentiles(5_000_000), Some(Latency { p50_us: 1_000, p95_us: 1_000 }));
         assert_eq!(window.percentiles(5_000_001), None);

@@ -52,10 +52,29 @@ struct Traced {
     steps: Steps,
     /// The newest trigger that has this order.
     action: Option<u64>,
-    /// The order before it among those of its first trigger.
+    /// The order that joined this order's first trigger just before it.
     previous: Option<u64>,
     /// How many of its steps the feed has sent; `None` if it is not for the feed.
     sent: Option<usize>,
+}
+
+impl TracedTrigger {
+    /// Takes note of a new step of one of the trigger's orders, and says whether that step makes the order worth drawing.
+    fn see_step(&mut self, step: &TraceStep) -> bool {
+        let is_placed = places_order(step);
+        let is_clash = step.kind == StepKind::Conflict || step.overwrote.is_some();
+        // Without the first commit, the conflicts of the others would have no visible cause.
+        let is_first_commit = is_placed && !self.has_commit;
+        let is_first_clash = is_clash && !self.has_clash;
+        self.has_commit |= is_placed;
+        self.has_clash |= is_clash;
+        if self.draws_failures { step.kind == StepKind::Failed } else { is_first_commit || is_first_clash }
+    }
+}
+
+/// Whether a step is the commit that inserts its order.
+fn places_order(step: &TraceStep) -> bool {
+    step.kind == StepKind::Committed && step.version == Some(1)
 }
 
 impl Tracer {
@@ -118,8 +137,11 @@ impl Tracer {
         trigger.orders.push(order);
         let traced = self.orders.entry(order).or_insert_with(|| {
             let mut steps = Steps::default();
-            (steps.is_manual, steps.keeps_sql) = (trigger.is_manual, position < WITH_SQL_MAX);
-            earlier.iter().for_each(|entry| steps.see(entry));
+            steps.is_manual = trigger.is_manual;
+            steps.keeps_sql = position < WITH_SQL_MAX;
+            for entry in earlier {
+                steps.see(entry);
+            }
             Traced { steps, action: None, previous, sent: None }
         });
         // A held order stays with its hold, where the user still needs it.
@@ -127,10 +149,14 @@ impl Tracer {
             return;
         }
         traced.action = traced.action.max(Some(action));
-        let first_seq = traced.steps.done.first().map(|step| step.seq);
-        let is_before_outage =
-            trigger.outage_seq.zip(first_seq).is_some_and(|(outage, first)| first <= outage);
-        if is_before_outage || trigger.draws_failures != traced.steps.has(StepKind::Failed, None) {
+
+        let is_before_outage = match (trigger.outage_seq, traced.steps.done.first()) {
+            (Some(outage_seq), Some(first_step)) => first_step.seq <= outage_seq,
+            _ => false,
+        };
+        // A trigger draws either only the failed requests, or only the others.
+        let has_failed = traced.steps.has(StepKind::Failed, None);
+        if is_before_outage || has_failed != trigger.draws_failures {
             traced.sent = None;
         } else if trigger.drawn < trigger.drawn_max || traced.sent.is_some() {
             trigger.drawn += 1;
@@ -143,7 +169,9 @@ impl Tracer {
     pub(crate) fn see(&mut self, entry: &Entry, wants_background: bool) {
         if let Event::Marked(marked) = &entry.event {
             for event in &marked.rows {
-                if let Some(traced) = order_of(event).and_then(|order| self.orders.get_mut(&order)) {
+                if let Some(order) = order_of(event)
+                    && let Some(traced) = self.orders.get_mut(&order)
+                {
                     traced.steps.see_marked(event, &entry.sql);
                 }
             }
@@ -157,27 +185,29 @@ impl Tracer {
             self.next_background_us = entry.at_us + BACKGROUND_EVERY_US;
             self.follow_background(order);
         }
+        self.extend_trace(order, entry);
+    }
+
+    /// Adds an entry to its order's trace, if the order has one, and queues a new step for the feed.
+    fn extend_trace(&mut self, order: u64, entry: &Entry) {
         let Some(traced) = self.orders.get_mut(&order) else { return };
         let known = traced.steps.done.len();
         traced.steps.see(entry);
         let Some(step) = traced.steps.done.get(known) else { return };
-        let is_placed = step.kind == StepKind::Committed && step.version == Some(1);
-        let is_clash = step.kind == StepKind::Conflict || step.overwrote.is_some();
+
         let trigger = self.triggers.iter_mut().find(|trigger| Some(trigger.action) == traced.action);
-        if let Some(trigger) = trigger.filter(|trigger| trigger.outage_seq.is_none()) {
-            // Without the first commit, the conflicts of the others would have no visible cause.
-            let is_first = is_placed && !trigger.has_commit || is_clash && !trigger.has_clash;
-            let is_drawn = if trigger.draws_failures { step.kind == StepKind::Failed } else { is_first };
-            if is_drawn {
-                traced.sent.get_or_insert(0);
+        if let Some(trigger) = trigger
+            && trigger.outage_seq.is_none()
+        {
+            let is_worth_drawing = trigger.see_step(step);
+            if is_worth_drawing && traced.sent.is_none() {
+                traced.sent = Some(0);
             }
-            trigger.has_commit |= is_placed;
-            trigger.has_clash |= is_clash;
         }
         if traced.sent.is_some() && !self.unsent.contains(&order) {
             self.unsent.push(order);
         }
-        if is_placed {
+        if places_order(step) {
             self.mark_repeated_key(order, known);
         }
     }
@@ -212,21 +242,23 @@ impl Tracer {
 
     /// The traces of all triggers' orders, without their SQL.
     pub(crate) fn of_triggers(&self) -> Vec<Trace> {
-        let traced = self.orders.iter().filter(|(_, it)| it.action.is_some());
-        traced
-            .map(|(order, it)| Trace {
-                order_id: *order,
-                steps: it.steps.done.iter().cloned().map(without_sql).collect(),
-            })
-            .collect()
+        let mut traces = Vec::new();
+        for (&order_id, traced) in &self.orders {
+            if traced.action.is_some() {
+                traces.push(Trace { order_id, steps: without_sql(&traced.steps.done) });
+            }
+        }
+        traces
     }
 
     /// Has the feed send the drawn orders of ongoing triggers again, for a watcher who has just joined.
     pub(crate) fn resend(&mut self, is_ongoing: impl Fn(u64) -> bool) {
         let ongoing = self.triggers.iter().filter(|trigger| is_ongoing(trigger.action));
         for order in ongoing.flat_map(|trigger| &trigger.orders) {
-            if let Some(sent) = self.orders.get_mut(order).and_then(|traced| traced.sent.as_mut()) {
-                *sent = 0;
+            if let Some(traced) = self.orders.get_mut(order)
+                && traced.sent.is_some()
+            {
+                traced.sent = Some(0);
                 if !self.unsent.contains(order) {
                     self.unsent.push(*order);
                 }
@@ -236,15 +268,20 @@ impl Tracer {
 
     /// The frames with all steps that the feed has not sent.
     pub(crate) fn take_unsent(&mut self) -> Vec<TraceFrame> {
-        std::mem::take(&mut self.unsent).into_iter().filter_map(|order| self.next_frame(order)).collect()
+        let mut frames = Vec::new();
+        for order in std::mem::take(&mut self.unsent) {
+            frames.extend(self.next_frame(order));
+        }
+        frames
     }
 
     fn next_frame(&mut self, order: u64) -> Option<TraceFrame> {
         let traced = self.orders.get_mut(&order)?;
-        let sent = std::mem::replace(traced.sent.as_mut()?, traced.steps.done.len());
+        let sent = traced.sent?;
+        traced.sent = Some(traced.steps.done.len());
         // A held order is sent whole, so that a page that was opened later can deliver its events.
         let from = if traced.steps.is_manual { 0 } else { sent };
-        let steps: Vec<TraceStep> = traced.steps.done[from..].iter().cloned().map(without_sql).collect();
+        let steps = without_sql(&traced.steps.done[from..]);
         if steps.is_empty() {
             return None;
         }
@@ -254,8 +291,11 @@ impl Tracer {
     }
 }
 
-/// The step as the feed and the home page get it.
-fn without_sql(mut step: TraceStep) -> TraceStep {
-    step.sql = Vec::new();
-    step
+/// The steps as the feed and the home page get them.
+fn without_sql(steps: &[TraceStep]) -> Vec<TraceStep> {
+    let mut steps = steps.to_vec();
+    for step in &mut steps {
+        step.sql = Vec::new();
+    }
+    steps
 }

@@ -33,9 +33,9 @@ pub(super) struct Selection {
 
 fn is_fault(mark: &FlowMark) -> bool {
     use StepKind::{Applied, Committed, Delivered, Published, Requested};
-    mark.copy
-        || mark.late
-        || !matches!(mark.kind, MarkKind::Step(Requested | Committed | Published | Delivered | Applied))
+    let is_ordinary_step =
+        matches!(mark.kind, MarkKind::Step(Requested | Committed | Published | Delivered | Applied));
+    mark.copy || mark.late || !is_ordinary_step
 }
 
 /// The side of the picture that has a mark: 0 for an order's way to the stock, and 1 for an event's way to the tables.
@@ -58,7 +58,11 @@ impl Selection {
     }
 
     pub(super) fn add(&mut self, mark: FlowMark) {
-        if self.pending.len() < PENDING_MAX { self.pending.push(mark) } else { self.skip(mark.kind) }
+        if self.pending.len() < PENDING_MAX {
+            self.pending.push(mark);
+        } else {
+            self.skip(mark.kind);
+        }
     }
 
     pub(super) fn skip(&mut self, kind: MarkKind) {
@@ -71,13 +75,17 @@ impl Selection {
         let faults = pending.iter().filter(|mark| is_fault(mark)).count() as u64;
         self.measure(now_ms, faults, pending.len() as u64 - faults);
         let mut frame = FlowFrame { one_in: self.one_in(), ..FlowFrame::default() };
-        let chosen = self.is_crowded.then(|| self.choose(&pending, frame.one_in));
-        for (index, mark) in pending.into_iter().enumerate() {
-            if chosen.as_ref().is_none_or(|chosen| chosen.contains(&index)) {
-                frame.marks.push(mark);
-            } else {
-                self.skip(mark.kind);
+        if self.is_crowded {
+            let chosen = self.choose(&pending, frame.one_in);
+            for (index, mark) in pending.into_iter().enumerate() {
+                if chosen.contains(&index) {
+                    frame.marks.push(mark);
+                } else {
+                    self.skip(mark.kind);
+                }
             }
+        } else {
+            frame.marks = pending;
         }
         self.saved -= frame.marks.len() as u64;
         frame.skipped = std::mem::take(&mut self.skipped);
@@ -85,7 +93,8 @@ impl Selection {
     }
 
     fn measure(&mut self, now_ms: u64, faults: u64, others: u64) {
-        let elapsed_ms = now_ms.saturating_sub(std::mem::replace(&mut self.taken_ms, now_ms));
+        let elapsed_ms = now_ms.saturating_sub(self.taken_ms);
+        self.taken_ms = now_ms;
         let smooth =
             |per_s: u64, count: u64| (per_s * SMOOTHING_MS + count * 1_000) / (SMOOTHING_MS + elapsed_ms);
         self.faults_per_s = smooth(self.faults_per_s, faults);
@@ -95,30 +104,40 @@ impl Selection {
         self.is_crowded = stays_crowded || faults + others > self.saved;
     }
 
-    /// The places of the marks that a crowded frame has. Wrong rows come first among the faults, and then the faults of
-    /// the orders that are drawn.
+    /// The indices of the marks that a crowded frame has. The frame draws one order in `one_in`.
     fn choose(&mut self, marks: &[FlowMark], one_in: u64) -> BTreeSet<usize> {
         let is_drawn = |index: &usize| marks[*index].order_id.is_some_and(|id| id.is_multiple_of(one_in));
         let (mut faults, mut healthy): (Vec<_>, Vec<_>) =
             (0..marks.len()).partition(|index| is_fault(&marks[*index]));
         let room_for_faults = (faults.len() as u64).min(self.saved / (HEALTHY_FOR_EACH_FAULT + 1));
+
         healthy.retain(is_drawn);
         healthy.truncate(usize::try_from(self.saved - room_for_faults).unwrap_or(0));
         self.credits = self.credits.map(|credit| credit.min(CREDIT_MAX));
         for index in &healthy {
             self.credits[side(&marks[*index])] += 1;
         }
+
+        // Wrong rows come first among the faults, and then the faults of the orders that are drawn.
         faults.sort_by_key(|index| (marks[*index].kind != MarkKind::Damage, !is_drawn(index)));
-        let is_paid_for = |index: &usize| {
-            let credit = &mut self.credits[side(&marks[*index])];
-            credit.checked_sub(HEALTHY_FOR_EACH_FAULT).map(|left| *credit = left).is_some()
-        };
-        let faults =
-            faults.into_iter().filter(is_paid_for).take(usize::try_from(room_for_faults).unwrap_or(0));
-        healthy.into_iter().chain(faults).collect()
+        let mut chosen = BTreeSet::from_iter(healthy);
+        let mut room_left = room_for_faults;
+        for index in faults {
+            if room_left == 0 {
+                break;
+            }
+            let credit = &mut self.credits[side(&marks[index])];
+            if *credit >= HEALTHY_FOR_EACH_FAULT {
+                *credit -= HEALTHY_FOR_EACH_FAULT;
+                room_left -= 1;
+                chosen.insert(index);
+            }
+        }
+        chosen
     }
 
-    /// The result is a power of two, so that the same orders stay in the picture when it changes.
+    /// The N for which every Nth order is drawn. It is a power of two, so that the same orders stay in the picture when
+    /// it changes.
     fn one_in(&self) -> u64 {
         if !self.is_crowded {
             return 1;
@@ -137,21 +156,22 @@ mod tests {
 
     /// Five frames a second, each with this many ordinary steps and then ten conflicts.
     fn frames(selection: &mut Selection, seconds: u64, steps: u64) -> Vec<FlowFrame> {
-        let frame = |_| {
+        let mut frames = Vec::new();
+        for _ in 0..seconds * 5 {
             for order in 0..steps + 10 {
-                selection.add(FlowMark::new(if order < steps { APPLIED } else { CONFLICT }, 0, Some(order)));
+                let kind = if order < steps { APPLIED } else { CONFLICT };
+                selection.add(FlowMark::new(kind, 0, Some(order)));
             }
-            selection.take(selection.taken_ms + 200)
-        };
-        (0..seconds * 5).map(frame).collect()
+            frames.push(selection.take(selection.taken_ms + 200));
+        }
+        frames
     }
 
     #[test]
     fn heavy_traffic_keeps_its_faults_and_its_counts_within_the_limit() {
         let all = frames(&mut Selection::new(), 60, 5_000);
-        assert!(
-            all.iter().map(|frame| frame.marks.len() as u64).sum::<u64>() <= 60 * MARKS_PER_S + SAVED_MAX
-        );
+        let sent: u64 = all.iter().map(|frame| frame.marks.len() as u64).sum();
+        assert!(sent <= 60 * MARKS_PER_S + SAVED_MAX);
         for frame in all {
             assert_eq!((frame.count(APPLIED), frame.count(CONFLICT)), (5_000, 10));
             assert!(frame.one_in > 1 && !frame.skipped.contains_key(&CONFLICT));
@@ -160,7 +180,8 @@ mod tests {
 
     #[test]
     fn most_of_the_marks_that_are_drawn_are_healthy_however_many_faults_strike() {
-        let (mut selection, mut drawn) = (Selection::new(), Vec::new());
+        let mut selection = Selection::new();
+        let mut drawn = Vec::new();
         for frame in 1..=50 {
             for order in 0..1_000 {
                 selection.add(FlowMark::new(if order % 3 == 0 { APPLIED } else { CONFLICT }, 0, Some(order)));
@@ -173,13 +194,16 @@ mod tests {
 
     #[test]
     fn healthy_events_make_no_room_for_the_faults_of_orders() {
-        let (mut selection, mut drawn) = (Selection::new(), Vec::new());
+        let mut selection = Selection::new();
+        let mut drawn = Vec::new();
         for frame in 1..=50 {
             for order in 0..200 {
                 let mark = |kind| FlowMark::new(kind, 0, Some(order));
-                let event = FlowMark { version: Some(1), ..mark(APPLIED) };
-                let all = [mark(MarkKind::Step(StepKind::Requested)), mark(CONFLICT)];
-                all.into_iter().chain(std::iter::repeat_n(event, 9)).for_each(|mark| selection.add(mark));
+                selection.add(mark(MarkKind::Step(StepKind::Requested)));
+                selection.add(mark(CONFLICT));
+                for _ in 0..9 {
+                    selection.add(FlowMark { version: Some(1), ..mark(APPLIED) });
+                }
             }
             drawn.extend(selection.take(frame * 200).marks.into_iter().filter(|mark| side(mark) == 0));
         }
@@ -192,8 +216,7 @@ mod tests {
         let mut selection = Selection::new();
         frames(&mut selection, 5, 5_000);
         frames(&mut selection, 5, 50);
-        assert!(
-            frames(&mut selection, 60, 50).iter().all(|frame| frame.one_in == 1 && frame.skipped.is_empty())
-        );
+        let later = frames(&mut selection, 60, 50);
+        assert!(later.iter().all(|frame| frame.one_in == 1 && frame.skipped.is_empty()));
     }
 }

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use model::journal::event::{
-    Basis, Counter, Effect, Entry, Event, Fields, Outcome, Reason, Sql, Text, Value,
+    Basis, Counter, Effect, Entry, Event, FenceRaised, Fields, Outcome, Reason, Sql, Text, Value,
 };
 use model::journal::manual::InFlightActionKind;
 use model::shop::{BUFFER, Process, ReadOutcome, StepKind, StockRow, TraceStep, ViewChange};
@@ -66,6 +66,30 @@ struct Transaction {
     shipment: Option<u64>,
 }
 
+impl Transaction {
+    /// Takes note of a row that a consumer has written. `now` has the row's columns after the write.
+    fn note_consumer_write(&mut self, seq: u64, table: &str, effect: &Effect, now: &Fields) {
+        match table {
+            INBOX => self.is_known_to_inbox = *effect == Effect::Unchanged,
+            VIEW => {
+                let versions = number(now, "previous_version").zip(number(now, "version"));
+                self.view = versions.map(|(from, to)| ViewChange { from, to });
+                self.view_seq = Some(seq);
+            }
+            SHIPMENTS => self.shipment = number(now, "id"),
+            STOCK => {
+                let stock = number(now, "amount").zip(number(now, "version"));
+                self.stock = stock.map(|(amount, version)| StockRow { amount, version });
+            }
+            BUFFER => {
+                self.missing = if *effect == Effect::Inserted { number(now, "missing") } else { None };
+                self.from_buffer = *effect == Effect::Removed;
+            }
+            _ => {}
+        }
+    }
+}
+
 fn stock_row(counter: &Counter) -> StockRow {
     StockRow { amount: counter.amount, version: counter.version }
 }
@@ -95,20 +119,26 @@ impl Steps {
         if self.keeps_sql && transaction.sql.len() < STATEMENTS_MAX {
             transaction.sql.extend(entry.sql.iter().cloned());
         }
-        let step = match (consumer_of(&actor), actor.starts_with(SERVICE_ACTOR)) {
-            (Some(consumer), _) => self.of_consumer(entry, version, consumer, &mut transaction),
-            (None, true) => self.of_service(entry, version, &mut transaction),
-            (None, false) if Mark::of(entry).is_some() => self.of_service(entry, version, &mut transaction),
-            (None, false) => self.of_transport(entry, version, Process::Relay),
+
+        let is_of_service = actor.starts_with(SERVICE_ACTOR);
+        let step = if let Some(consumer) = consumer_of(&actor) {
+            self.of_consumer(entry, version, consumer, &mut transaction)
+        } else if is_of_service || Mark::of(entry).is_some() {
+            self.of_service(entry, version, &mut transaction)
+        } else {
+            self.of_transport(entry, version, Process::Relay)
         };
         match step {
             Some(step) => self.push(step, transaction.sql),
             // The relay's publish has confirmed this commit already.
-            None if entry.event == Event::Committed && actor.starts_with(SERVICE_ACTOR) => {
+            None if entry.event == Event::Committed && is_of_service => {
                 self.add_sql(StepKind::Committed, version.or(Some(1)), &transaction.sql);
             }
+            // The actor is done with this order, so no later step needs its work.
             None if matches!(entry.event, Event::Acked { .. } | Event::OperationEnded { .. }) => {}
-            None => drop(self.by_actor.insert(actor, transaction)),
+            None => {
+                self.by_actor.insert(actor, transaction);
+            }
         }
     }
 
@@ -117,16 +147,23 @@ impl Steps {
         let is_repeat = matches!(step.kind, StepKind::Waited | StepKind::PublishFailed)
             && self.has(step.kind, step.version);
         let is_attempt = matches!(step.kind, StepKind::Read | StepKind::Conflict | StepKind::Retry);
-        if !is_repeat && self.done.len() < if is_attempt { ATTEMPT_STEPS_MAX } else { STEPS_MAX } {
-            step.sql = sql;
-            step.cancelled = self.is_cancelled && step.version == Some(2);
-            Access { replica: step.replica, token: step.token, writer: step.writer } = self.access;
-            if matches!(step.kind, StepKind::Committed | StepKind::Retry) {
-                let replica = self.access.replica.filter(|_| step.kind == StepKind::Retry);
-                self.access = Access { replica, ..Access::default() };
-            }
-            self.done.push(step);
+        let steps_max = if is_attempt { ATTEMPT_STEPS_MAX } else { STEPS_MAX };
+        if is_repeat || self.done.len() >= steps_max {
+            return;
         }
+
+        step.sql = sql;
+        step.cancelled = self.is_cancelled && step.version == Some(2);
+        step.replica = self.access.replica;
+        step.token = self.access.token;
+        step.writer = self.access.writer;
+        match step.kind {
+            StepKind::Committed => self.access = Access::default(),
+            // The next attempt runs on the same replica, but has to get its lease or its writer again.
+            StepKind::Retry => self.access = Access { replica: self.access.replica, ..Access::default() },
+            _ => {}
+        }
+        self.done.push(step);
     }
 
     /// Adds the statement with which the relay has marked an event as sent to that event's publish.
@@ -136,8 +173,13 @@ impl Steps {
 
     /// Adds statements to the latest step of a kind.
     fn add_sql(&mut self, kind: StepKind, version: Option<u8>, sql: &[Sql]) {
+        if !self.keeps_sql {
+            return;
+        }
         let step = self.done.iter_mut().rfind(|step| step.kind == kind && step.version == version);
-        if let Some(step) = step.filter(|step| self.keeps_sql && step.sql.len() < STATEMENTS_MAX) {
+        if let Some(step) = step
+            && step.sql.len() < STATEMENTS_MAX
+        {
             step.sql.extend_from_slice(sql);
         }
     }
@@ -149,14 +191,15 @@ impl Steps {
     /// A published event has committed, even if the entry of that commit comes later or its answer was lost.
     fn confirm_commit(&mut self, seq: u64, version: Option<u8>) {
         let writer = self.by_actor.iter().find(|(_, transaction)| transaction.version == version);
-        let writer = writer.map(|(actor, _)| actor.clone());
-        if let Some(transaction) = writer.and_then(|actor| self.by_actor.remove(&actor))
+        let Some(actor) = writer.map(|(actor, _)| actor.clone()) else { return };
+        if let Some(transaction) = self.by_actor.remove(&actor)
             && let Some(step) = self.commit(seq, &transaction)
         {
             self.push(step, transaction.sql);
         }
     }
 
+    /// The step for a commit of the order service; `None` if it wrote no event, or if the trace has that step already.
     fn commit(&self, seq: u64, transaction: &Transaction) -> Option<TraceStep> {
         let version = Some(transaction.version?);
         if self.has(StepKind::Committed, version) {
@@ -169,6 +212,7 @@ impl Steps {
         Some(step)
     }
 
+    /// The step that an entry of the order service makes, if it makes one.
     fn of_service(
         &mut self,
         entry: &Entry,
@@ -185,16 +229,19 @@ impl Steps {
                 }
             }
             Event::Read { found: Some(found), .. }
-            | Event::FenceRaised(model::journal::event::FenceRaised { found: Some(found), .. }) => {
+            | Event::FenceRaised(FenceRaised { found: Some(found), .. }) => {
                 self.read_version = Some(found.version);
-                (step.kind, step.stock) = (StepKind::Read, Some(stock_row(found)));
+                step.kind = StepKind::Read;
+                step.stock = Some(stock_row(found));
             }
             Event::LeaseGranted { token, .. } => {
-                (step.kind, self.access.token) = (StepKind::Locked, Some(*token))
+                self.access.token = Some(*token);
+                step.kind = StepKind::Locked;
             }
             Event::PauseBegan { .. } => step.kind = StepKind::Paused,
             Event::Paused { for_us } => {
-                (step.kind, step.wait_ms) = (StepKind::Resumed, u32::try_from(for_us / 1_000).ok())
+                step.kind = StepKind::Resumed;
+                step.wait_ms = u32::try_from(for_us / 1_000).ok();
             }
             Event::LeaseRefused { .. } => step.kind = StepKind::Waited,
             // On SQLite every writer waits for the one lock; only a wait before the read is one for the stock.
@@ -209,19 +256,21 @@ impl Steps {
                 step.kind = StepKind::Conflict;
             }
             Event::RetryPlanned { wait_us, .. } => {
-                (step.kind, step.wait_ms) = (StepKind::Retry, u32::try_from(wait_us.div_ceil(1_000)).ok());
+                step.kind = StepKind::Retry;
+                step.wait_ms = u32::try_from(wait_us.div_ceil(1_000)).ok();
             }
             Event::Note { .. } => self.read_mark(Mark::of(entry)?, &mut step),
             Event::CallAnswered { body, .. } => {
-                (step.kind, step.other_order) = (StepKind::Replayed, number(body, "order"));
+                step.kind = StepKind::Replayed;
+                step.other_order = number(body, "order");
             }
             Event::OperationEnded { outcome: Outcome::Refused(reason) } => {
                 step.kind = if *reason == Reason::SoldOut { StepKind::SoldOut } else { StepKind::Failed };
             }
-            // The second is an order that is in the table although the answer to its commit was lost.
+            // If the answer to a commit was lost, only the request's good end shows that the order is in the table.
             Event::Committed | Event::OperationEnded { .. } => return self.commit(entry.seq, transaction),
             Event::Wrote { .. } | Event::Stored { .. } => {
-                self.note_write(&entry.event, transaction);
+                self.note_service_write(&entry.event, transaction);
                 return None;
             }
             _ => return self.of_transport(entry, version, Process::Service),
@@ -290,12 +339,12 @@ impl Steps {
         };
     }
 
-    fn note_write(&mut self, event: &Event, transaction: &mut Transaction) {
+    fn note_service_write(&mut self, event: &Event, transaction: &mut Transaction) {
         match event {
             Event::Wrote { overwrote, now, basis, .. } => {
                 let is_blind = *basis == Basis::EarlierRead && self.read_version != Some(now.version - 1);
                 transaction.stock = Some(stock_row(now));
-                transaction.overwrote = order_of(overwrote).filter(|_| is_blind);
+                transaction.overwrote = if is_blind { order_of(overwrote) } else { None };
             }
             Event::Stored { row, now, effect, .. } if row.table == ORDERS && *effect != Effect::Unchanged => {
                 transaction.version = number(now, "version");
@@ -314,7 +363,10 @@ impl Steps {
         match &entry.event {
             Event::Published { partition, .. } => step.partition = u8::try_from(*partition).ok(),
             Event::Unreachable { port } if port == "broker" => step.kind = StepKind::PublishFailed,
-            Event::Crashed => (step.kind, step.process) = (StepKind::Crashed, Some(sender)),
+            Event::Crashed => {
+                step.kind = StepKind::Crashed;
+                step.process = Some(sender);
+            }
             Event::InFlight(action) => {
                 step.kind = match action.act {
                     InFlightActionKind::Double => StepKind::Duplicated,
@@ -327,6 +379,7 @@ impl Steps {
         Some(step)
     }
 
+    /// The step that an entry of a consumer makes, if it makes one.
     fn of_consumer(
         &mut self,
         entry: &Entry,
@@ -346,33 +399,24 @@ impl Steps {
             Event::Note { .. } => self.read_mark(Mark::of(entry)?, &mut step),
             Event::Nacked { .. } => step.kind = StepKind::Rejected,
             Event::DeadLettered(_) => step.kind = StepKind::DeadLettered,
-            Event::Crashed => (step.kind, step.process) = (StepKind::Crashed, Some(Process::Consumer)),
+            Event::Crashed => {
+                step.kind = StepKind::Crashed;
+                step.process = Some(Process::Consumer);
+            }
             Event::TransactionBegan { .. } => {
-                *transaction =
-                    Transaction { sql: std::mem::take(&mut transaction.sql), ..Transaction::default() };
+                // The writes of an earlier try were rolled back. Only its statements are kept.
+                let sql = std::mem::take(&mut transaction.sql);
+                *transaction = Transaction { sql, ..Transaction::default() };
                 return None;
             }
             Event::Stored { row, effect, now, .. } => {
-                if row.table == INBOX {
-                    transaction.is_known_to_inbox = *effect == Effect::Unchanged;
-                } else if row.table == VIEW {
-                    let versions = number(now, "previous_version").zip(number(now, "version"));
-                    transaction.view = versions.map(|(from, to)| ViewChange { from, to });
-                    transaction.view_seq = Some(entry.seq);
-                } else if row.table == SHIPMENTS {
-                    transaction.shipment = number(now, "id");
-                } else if row.table == STOCK {
-                    let stock = number(now, "amount").zip(number(now, "version"));
-                    transaction.stock = stock.map(|(amount, version)| StockRow { amount, version });
-                } else if row.table == BUFFER {
-                    transaction.missing = number(now, "missing").filter(|_| *effect == Effect::Inserted);
-                    transaction.from_buffer = *effect == Effect::Removed;
-                }
+                transaction.note_consumer_write(entry.seq, &row.table, effect, now);
                 return None;
             }
             Event::Committed => {
                 step.seq = transaction.view_seq.unwrap_or(entry.seq);
-                (step.view, step.shipment) = (transaction.view, transaction.shipment);
+                step.view = transaction.view;
+                step.shipment = transaction.shipment;
                 step.stock = transaction.stock;
                 step.missing = transaction.missing;
                 step.from_buffer = transaction.from_buffer;
@@ -385,7 +429,7 @@ impl Steps {
 
     /// The effect of a consumer's committed transaction; `None` if another consumer took it from the buffer.
     fn outcome(&self, version: Option<u8>, transaction: &Transaction) -> Option<StepKind> {
-        Some(if transaction.is_known_to_inbox {
+        let kind = if transaction.is_known_to_inbox {
             StepKind::DuplicateDropped
         } else if transaction.missing.is_some() {
             StepKind::Buffered
@@ -399,6 +443,7 @@ impl Steps {
             StepKind::RepeatIgnored
         } else {
             StepKind::LateIgnored
-        })
+        };
+        Some(kind)
     }
 }
