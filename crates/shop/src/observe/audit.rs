@@ -3,6 +3,7 @@
 mod broker_gauges;
 mod ledger;
 mod newest_rows;
+mod order_rows;
 mod pages;
 mod pruning;
 mod recurrence;
@@ -29,6 +30,7 @@ use crate::state::limits::Limits;
 use crate::state::products::Products;
 use crate::state::progress::{Order, OrderFindings, Progress};
 use crate::state::shared::Shared;
+use crate::state::tempo::Tempo;
 
 pub(crate) use broker_gauges::BrokerGauges;
 pub(crate) use reopening::Reopened;
@@ -97,12 +99,11 @@ impl Audit {
         broker: Arc<dyn BrokerGauges>,
     ) -> Self {
         let Shared { limits, inspector, products, progress, health, feed, .. } = shared.clone();
-        let (findings, stock, ledger) = Default::default();
         Self {
-            findings,
-            stock,
-            ledger,
-            pruning: Default::default(),
+            findings: Mutex::default(),
+            stock: tokio::sync::Mutex::default(),
+            ledger: Mutex::default(),
+            pruning: tokio::sync::Mutex::default(),
             limits,
             inspector,
             broker,
@@ -116,7 +117,7 @@ impl Audit {
     }
 
     /// Audits the tables for as long as the shop runs.
-    pub(crate) async fn run(self: Arc<Self>, tempo: Arc<crate::state::tempo::Tempo>) {
+    pub(crate) async fn run(self: Arc<Self>, tempo: Arc<Tempo>) {
         rounds::run(&self, &tempo).await;
     }
 
@@ -152,7 +153,9 @@ impl Audit {
     ) -> Result<(), ShopError> {
         let mut stock = self.stock.lock().await;
         let before = stock.level(&self.inspector, product).await?;
-        restock.await.map(|()| stock.restocked(product, before, units))
+        restock.await?;
+        stock.restocked(product, before, units);
+        Ok(())
     }
 
     /// Runs `repair`, which writes a product's row, between two audits, and counts the lost updates that it removes.
@@ -164,7 +167,7 @@ impl Audit {
         let mut stock = self.stock.lock().await;
         let before = stock.level(&self.inspector, product).await?;
         let outcome = repair.await;
-        // Also after an error, because only the answer to the commit may have been lost.
+        // The level is read after an error too: the repair may have committed, and only the answer have been lost.
         let after = stock.level(&self.inspector, product).await?;
         stock.recounted(product, before.lost_updates().saturating_sub(after.lost_updates()));
         outcome
@@ -185,11 +188,13 @@ impl Audit {
         evidence
     }
 
-    /// Makes all anomalies so far earlier ones, including those that the audit has yet to find.
+    /// Notes that protections were switched on. The anomalies of all orders so far then count as from before this fix,
+    /// even those that the audit has yet to find.
     pub(crate) async fn split_at_fix(&self, protections: Vec<Protection>) {
         let last_order = self.progress.last_id();
         let mut stock = self.stock.lock().await;
-        let fix = Fix { protections, orders_before: stock.split(self).await };
+        let orders_before = stock.split(self).await;
+        let fix = Fix { protections, orders_before };
         self.ledger.lock().split(fix, last_order);
     }
 }

@@ -46,6 +46,17 @@ pub(crate) fn interrupted() -> ShopError {
     ShopError::Unavailable("The system was reset or stopped during this call.".into())
 }
 
+/// The named columns of a record, as a row for the API.
+pub(super) fn cells(record: &Record, columns: &[&str]) -> TableRow {
+    let mut row = TableRow::new();
+    for &column in columns {
+        if let Some(value) = record.fields.get(column) {
+            row.insert(column.to_owned(), value.clone());
+        }
+    }
+    row
+}
+
 impl Reader {
     pub(crate) fn new(shared: &Shared) -> Self {
         let Shared { inspector, health, progress, .. } = shared.clone();
@@ -69,13 +80,9 @@ impl Reader {
         let _turn = self.scanning.lock().await;
         let select = query(format!("{sql} order by 1 limit {limit}"), []);
         let records = self.inspector.run(select).await.map_err(unavailable)?;
-        let cells = |record: &Record| -> TableRow {
-            let cell = |column: &&str| Some(((*column).to_owned(), record.fields.get(*column)?.clone()));
-            columns.iter().filter_map(cell).collect()
-        };
         Ok(Rows {
             columns: columns.iter().map(|column| (*column).to_owned()).collect(),
-            rows: records.iter().map(cells).collect(),
+            rows: records.iter().map(|record| cells(record, columns)).collect(),
             next: None,
         })
     }
@@ -87,15 +94,17 @@ impl Reader {
         min_version: Option<u64>,
     ) -> Result<Option<OrderView>, ShopError> {
         let _place = self.admit()?;
-        let Some(version) = min_version.filter(|_| self.progress.is_placed(order)) else {
-            return self.look(order, min_version).await;
+        let version = match min_version {
+            Some(version) if self.progress.is_placed(order) => version,
+            _ => return self.look(order, min_version).await,
         };
-        self.wait_for(order, version).await?.map(Some).ok_or_else(|| {
-            ShopError::Unavailable(format!(
+        match self.wait_for(order, version).await? {
+            Some(view) => Ok(Some(view)),
+            None => Err(ShopError::Unavailable(format!(
                 "The view of order {order} did not reach version {version} within {READ_WAIT_MS_MAX} ms. \
                  Try again if the order has that version, or read the table orders."
-            ))
-        })
+            ))),
+        }
     }
 
     /// Reads the view once.

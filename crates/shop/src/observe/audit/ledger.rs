@@ -65,11 +65,13 @@ impl Ledger {
         }
     }
 
-    /// A full list drops its oldest line that is not the newest about some kind of anomaly.
+    /// Adds a line. A full list drops its oldest one, but keeps the newest line about each kind of anomaly, so that a
+    /// frequent kind does not push a rare one out.
     fn list(&mut self, line: Line) {
         if self.findings.len() >= FINDINGS_MAX {
-            let newest = |kind: &AnomalyKind| self.findings.iter().position(|it| it.finding.is_about(*kind));
-            let kept: Vec<usize> = AnomalyKind::ALL.iter().filter_map(newest).collect();
+            let newest_about =
+                |kind: &AnomalyKind| self.findings.iter().position(|listed| listed.finding.is_about(*kind));
+            let kept: Vec<usize> = AnomalyKind::ALL.iter().filter_map(newest_about).collect();
             let oldest = (0..self.findings.len()).rfind(|index| !kept.contains(index));
             self.findings.remove(oldest.unwrap_or(0));
         }
@@ -93,7 +95,7 @@ impl Ledger {
         self.in_repair.extend(orders);
     }
 
-    /// Counts the damage that a reopened order no longer has, and takes it off the list. A repeated effect is new.
+    /// Counts the anomalies that a reopened order no longer has, and takes them off the list.
     pub(crate) fn count_repaired(&mut self, order: u64, before: OrderFindings, now: OrderFindings) {
         self.damaged_anew = None;
         if !self.in_repair.remove(&order) {
@@ -101,6 +103,7 @@ impl Ledger {
         }
         for ((kind, old), (_, new)) in before.counts().into_iter().zip(now.counts()) {
             *self.repaired.of_mut(kind) += old.saturating_sub(new);
+            // A replay can ship or compensate an order again. That happens after the fix, even to an earlier order.
             let is_effect = matches!(kind, AnomalyKind::DoubleShipments | AnomalyKind::DoubleCompensations);
             if is_effect && new > old && !self.is_new(order) {
                 *self.earlier.of_mut(kind) = self.earlier.of(kind).saturating_sub(new - old);
@@ -129,7 +132,10 @@ impl Ledger {
         for kind in AnomalyKind::ALL {
             *self.earlier.of_mut(*kind) += std::mem::take(self.new.of_mut(*kind));
         }
-        self.findings.iter_mut().for_each(|line| line.finding.is_new = false);
-        (self.fix, self.last_earlier_order) = (Some(fix), last_order);
+        for line in &mut self.findings {
+            line.finding.is_new = false;
+        }
+        self.fix = Some(fix);
+        self.last_earlier_order = last_order;
     }
 }

@@ -34,7 +34,8 @@ impl NewestRows {
             rows.pop_first();
         }
         let row = rows.entry(order).or_default();
-        (row.order_id, row.anomaly) = (Some(order), Some(kind));
+        row.order_id = Some(order);
+        row.anomaly = Some(kind);
         row
     }
 
@@ -56,12 +57,22 @@ impl NewestRows {
 
     /// Reads the tables and passes their rows to the flow, if it has a watcher.
     pub(super) async fn publish(&mut self, audit: &Audit) -> Result<(), BackendError> {
-        if !audit.feed.has_flow_watchers() || self.last_read.is_some_and(|last| last.elapsed() < READS_APART)
-        {
+        if !audit.feed.has_flow_watchers() {
+            return Ok(());
+        }
+        if self.last_read.is_some_and(|last| last.elapsed() < READS_APART) {
             return Ok(());
         }
         self.last_read = Some(Instant::now());
         let mut tables = read_newest(audit).await?;
+        self.add_wrong_rows(&mut tables);
+        tables.stock = audit.stock.lock().await.wrong_rows();
+        unlink_forgotten_evidence(audit, &mut tables);
+        audit.observer.flow().set_tables(tables);
+        Ok(())
+    }
+
+    fn add_wrong_rows(&self, tables: &mut FlowTables) {
         for (kind, rows) in &self.wrong {
             let wrong: Vec<FlowRow> = rows.values().rev().take(WRONG_SHOWN).cloned().collect();
             match kind {
@@ -72,19 +83,24 @@ impl NewestRows {
         }
         tables.orders.sort_by_key(|row| std::cmp::Reverse(row.order_id));
         tables.orders.truncate(WRONG_SHOWN);
-        tables.stock = audit.stock.lock().await.wrong_rows();
-        let oldest_evidence = audit.feed.oldest_evidence();
-        let FlowTables { order_view, shipments, orders, stock, .. } = &mut tables;
-        for row in [order_view, shipments, orders, stock].into_iter().flatten() {
-            row.evidence
-                .take_if(|id| Some(*id) < oldest_evidence && audit.ledger.lock().evidence(*id).is_none());
-        }
-        audit.observer.flow().set_tables(tables);
-        Ok(())
     }
 }
 
-/// Ends a table with the wrong rows that are `shown`. No other of `all_wrong` may pass for a right row.
+/// Removes the rows' links to evidence that neither the feed nor the ledger keeps any more.
+fn unlink_forgotten_evidence(audit: &Audit, tables: &mut FlowTables) {
+    let Some(oldest_in_feed) = audit.feed.oldest_evidence() else { return };
+    let FlowTables { order_view, shipments, orders, stock, .. } = tables;
+    for row in [order_view, shipments, orders, stock].into_iter().flatten() {
+        let Some(id) = row.evidence else { continue };
+        let is_forgotten = id < oldest_in_feed && audit.ledger.lock().evidence(id).is_none();
+        if is_forgotten {
+            row.evidence = None;
+        }
+    }
+}
+
+/// Ends a table with the wrong rows that are `shown`. The other rows of `all_wrong` are removed from it, because they
+/// have no mark there and would look right.
 fn keep_in_view(table: &mut Vec<FlowRow>, shown: Vec<FlowRow>, all_wrong: &BTreeMap<u64, FlowRow>) {
     table.retain(|row| row.order_id.is_some_and(|order| !all_wrong.contains_key(&order)));
     table.truncate(ROWS_SHOWN - shown.len());

@@ -2,7 +2,7 @@
 
 use lab_runner::backends::broker::DeadLetter;
 use lab_runner::context::integer;
-use model::journal::event::{Record, Value};
+use model::journal::event::Value;
 use model::shop::{
     AnomalyKind, BUFFER, COMPENSATIONS, DEAD_LETTERS, LEASES, MarkedRows, RowFilter, Rows, TABLE_ROWS_MAX,
     TABLES, TableRow, WrongRow, order_of_row,
@@ -11,6 +11,7 @@ use model::spec::names::{INBOX, ORDERS, OUTBOX, STOCK};
 
 use super::BrokerGauges;
 use super::stock::StockAudit;
+use crate::observe::reader::cells;
 use crate::state::error::ShopError;
 use crate::state::inspector::{Inspector, unavailable};
 use crate::state::products::Products;
@@ -51,27 +52,45 @@ impl Pages<'_> {
         before: Option<u64>,
         limit: u64,
     ) -> Result<MarkedRows, ShopError> {
-        let (orders, product) = (filter.order_id.map(|id| vec![id]), filter.product.as_deref());
+        let orders = filter.order_id.map(|id| vec![id]);
+        let product = filter.product.as_deref();
         let mut selection = Selection { orders, product, wrong_products: None };
-        let is_of_products = filter.anomaly.map_or(filter.is_wrong, |kind| STOCK_ANOMALIES.contains(&kind));
-        if table == STOCK && is_of_products {
-            let stock = self.stock.lock().await;
-            let kinds =
-                STOCK_ANOMALIES.into_iter().filter(|kind| filter.anomaly.is_none_or(|it| it == *kind));
-            selection.wrong_products = Some(kinds.flat_map(|kind| stock.wrong_products(kind)).collect());
+        let wants_wrong_products = match filter.anomaly {
+            Some(kind) => STOCK_ANOMALIES.contains(&kind),
+            None => filter.is_wrong,
+        };
+        if table == STOCK && wants_wrong_products {
+            selection.wrong_products = Some(self.wrong_products(filter.anomaly).await);
         } else if filter.is_wrong || filter.anomaly.is_some() {
-            let orders = filter.order_id.map_or(0..=u64::MAX, |id| id..=id);
-            let is_wanted = |order: &Order| match filter.anomaly {
-                Some(kind) => order.shows(kind),
-                None => order.anomaly_in(table).is_some(),
-            };
-            selection.orders = Some(self.progress.newest_orders(orders, is_wanted, WRONG_ORDERS_MAX));
+            selection.orders = Some(self.wrong_orders(table, filter));
         }
         // A caller's text reaches the database only if it is a product's name.
         if product.is_some_and(|name| self.products.get(name).is_none()) {
             selection = Selection { orders: Some(Vec::new()), ..Selection::default() };
         }
         self.read(table, &selection, before, limit).await
+    }
+
+    /// The products that have one kind of anomaly, or any kind.
+    async fn wrong_products(&self, wanted: Option<AnomalyKind>) -> Vec<String> {
+        let stock = self.stock.lock().await;
+        let mut products = Vec::new();
+        for kind in STOCK_ANOMALIES {
+            if wanted.is_none_or(|wanted| wanted == kind) {
+                products.extend(stock.wrong_products(kind));
+            }
+        }
+        products
+    }
+
+    /// The newest orders that have the filter's anomaly or, if it names none, a wrong row in this table.
+    fn wrong_orders(&self, table: &str, filter: &RowFilter) -> Vec<u64> {
+        let ids = filter.order_id.map_or(0..=u64::MAX, |id| id..=id);
+        let is_wanted = |order: &Order| match filter.anomaly {
+            Some(kind) => order.shows(kind),
+            None => order.anomaly_in(table).is_some(),
+        };
+        self.progress.newest_orders(ids, is_wanted, WRONG_ORDERS_MAX)
     }
 
     /// All rows of some orders.
@@ -88,7 +107,8 @@ impl Pages<'_> {
         limit: u64,
     ) -> Result<MarkedRows, ShopError> {
         let Some((key, columns)) = shape(table) else {
-            let (name, all) = (validation::echo(table), TABLES.join(", "));
+            let name = validation::echo(table);
+            let all = TABLES.join(", ");
             return Err(ShopError::NoSuchTable(format!(
                 "There is no table {name}; the tables are {all}, {LEASES}."
             )));
@@ -100,6 +120,7 @@ impl Pages<'_> {
         } else if table == DEAD_LETTERS {
             self.dead_letter_rows(selection, before).await?
         } else {
+            // One row more than the limit shows whether there is a next page.
             let mut values = vec![integer(before), integer(limit + 1)];
             let condition = condition(table, selection, &mut values);
             let select =
@@ -109,8 +130,9 @@ impl Pages<'_> {
         };
         let has_more = found.len() as u64 > limit;
         found.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
+        let next = if has_more { found.last().map(|(key, _)| *key) } else { None };
         let page = Rows {
-            next: found.last().filter(|_| has_more).map(|(key, _)| *key),
+            next,
             columns: columns.iter().map(|column| (*column).to_owned()).collect(),
             rows: found.into_iter().map(|(_, row)| row).collect(),
         };
@@ -118,20 +140,32 @@ impl Pages<'_> {
         Ok(MarkedRows { page, wrong })
     }
 
+    /// The rows of a page in which the audit has found an anomaly.
     async fn marks(&self, table: &str, rows: &[TableRow]) -> Vec<WrongRow> {
-        let mut products = Vec::new();
-        for kind in STOCK_ANOMALIES.into_iter().filter(|_| table == STOCK) {
-            products
-                .extend(self.stock.lock().await.wrong_products(kind).iter().map(|name| (text(name), kind)));
+        let mut wrong_products = Vec::new();
+        if table == STOCK {
+            for kind in STOCK_ANOMALIES {
+                let names = self.stock.lock().await.wrong_products(kind);
+                wrong_products.extend(names.iter().map(|name| (text(name), kind)));
+            }
         }
-        let kind = |row: &TableRow| match order_of_row(table, row) {
-            Some(order) => self.progress.anomaly_in(table, order),
-            None => products.iter().find(|(name, _)| row.get("product") == Some(name)).map(|(_, kind)| *kind),
+        let anomaly_of_product = |row: &TableRow| {
+            let product = row.get("product")?;
+            let (_, kind) = wrong_products.iter().find(|(name, _)| name == product)?;
+            Some(*kind)
         };
-        rows.iter()
-            .enumerate()
-            .filter_map(|(index, row)| Some(WrongRow { index, kind: kind(row)? }))
-            .collect()
+
+        let mut marks = Vec::new();
+        for (index, row) in rows.iter().enumerate() {
+            let anomaly = match order_of_row(table, row) {
+                Some(order) => self.progress.anomaly_in(table, order),
+                None => anomaly_of_product(row),
+            };
+            if let Some(kind) = anomaly {
+                marks.push(WrongRow { index, kind });
+            }
+        }
+        marks
     }
 
     /// The dead letters as rows, each with its order's id. An order has one at most.
@@ -142,8 +176,13 @@ impl Pages<'_> {
     ) -> Result<Vec<(u64, TableRow)>, ShopError> {
         let letters = self.broker.dead_letters().await.map_err(unavailable)?;
         let mut rows: Vec<_> = letters.iter().filter_map(dead_letter_row).collect();
-        rows.retain(|(id, _)| *id < before && selection.orders.as_ref().is_none_or(|it| it.contains(id)));
-        if let Some(product) = selection.product.filter(|_| !rows.is_empty()) {
+        rows.retain(|(id, _)| *id < before);
+        if let Some(orders) = &selection.orders {
+            rows.retain(|(id, _)| orders.contains(id));
+        }
+        if let Some(product) = selection.product
+            && !rows.is_empty()
+        {
             let ids = list(rows.iter().map(|(id, _)| id.to_string()));
             let select = format!("select id from orders where product = $1 and id in ({ids})");
             let orders = self.inspector.run(query(select, [text(product)])).await.map_err(unavailable)?;
@@ -167,11 +206,6 @@ fn dead_letter_row(letter: &DeadLetter) -> Option<(u64, TableRow)> {
     Some((order, cells.into_iter().map(|(column, value)| (column.to_owned(), value)).collect()))
 }
 
-fn cells(record: &Record, columns: &[&str]) -> TableRow {
-    let cell = |column: &&str| Some(((*column).to_owned(), record.fields.get(*column)?.clone()));
-    columns.iter().filter_map(cell).collect()
-}
-
 fn list(items: impl Iterator<Item = String>) -> String {
     items.collect::<Vec<_>>().join(", ")
 }
@@ -184,38 +218,45 @@ fn condition(table: &str, selection: &Selection<'_>, values: &mut Vec<Value>) ->
     };
     let mut conditions = Vec::new();
     if let Some(orders) = &selection.orders {
-        let ids = list(orders.iter().map(u64::to_string));
-        let events =
-            |id: &u64| list((1..=LAST_VERSION).map(|version| format!("'{}'", event_id(*id, version))));
-        conditions.push(match table {
-            STOCK => format!("product in (select product from orders where id in ({ids}))"),
-            LEASES => format!("id in (select '{STOCK} ' || product from orders where id in ({ids}))"),
-            ORDERS => format!("id in ({ids})"),
-            OUTBOX | INBOX => format!("id in ({})", list(orders.iter().map(events))),
-            _ => format!("order_id in ({ids})"),
-        });
+        conditions.push(belongs_to_orders(table, orders));
     }
-    if let Some(product) = selection.product.map(&mut bind) {
-        let of_product = format!("from orders o where o.product = {product}");
-        conditions.push(match table {
-            LEASES => format!("id = '{STOCK} ' || {product}"),
-            STOCK | ORDERS => format!("product = {product}"),
-            // An event's id is its order's name, a dot and one digit.
-            OUTBOX | INBOX => {
-                format!("substr(id, 1, length(id) - 2) in (select 'order-' || o.id {of_product})")
-            }
-            _ => format!("order_id in (select o.id {of_product})"),
-        });
+    if let Some(product) = selection.product {
+        conditions.push(belongs_to_product(table, &bind(product)));
     }
     if let Some(products) = &selection.wrong_products {
-        let names = list(products.iter().map(|name| bind(name)));
-        conditions.push(if products.is_empty() {
-            NOTHING.to_owned()
+        if products.is_empty() {
+            conditions.push(NOTHING.to_owned());
         } else {
-            format!("product in ({names})")
-        });
+            let names = list(products.iter().map(|name| bind(name)));
+            conditions.push(format!("product in ({names})"));
+        }
     }
     conditions.iter().flat_map(|condition| [" and ", condition]).collect()
+}
+
+/// The SQL condition for a table's rows that belong to one of these orders.
+fn belongs_to_orders(table: &str, orders: &[u64]) -> String {
+    let ids = list(orders.iter().map(u64::to_string));
+    let events = |id: &u64| list((1..=LAST_VERSION).map(|version| format!("'{}'", event_id(*id, version))));
+    match table {
+        STOCK => format!("product in (select product from orders where id in ({ids}))"),
+        LEASES => format!("id in (select '{STOCK} ' || product from orders where id in ({ids}))"),
+        ORDERS => format!("id in ({ids})"),
+        OUTBOX | INBOX => format!("id in ({})", list(orders.iter().map(events))),
+        _ => format!("order_id in ({ids})"),
+    }
+}
+
+/// The SQL condition for a table's rows that belong to a product. `placeholder`, such as `$3`, stands for its name.
+fn belongs_to_product(table: &str, placeholder: &str) -> String {
+    let of_product = format!("from orders o where o.product = {placeholder}");
+    match table {
+        LEASES => format!("id = '{STOCK} ' || {placeholder}"),
+        STOCK | ORDERS => format!("product = {placeholder}"),
+        // An event's id is its order's name, a dot and one digit.
+        OUTBOX | INBOX => format!("substr(id, 1, length(id) - 2) in (select 'order-' || o.id {of_product})"),
+        _ => format!("order_id in (select o.id {of_product})"),
+    }
 }
 
 /// The column by which a table is paged, and the columns that are shown.

@@ -44,6 +44,8 @@ pub(crate) async fn prune(
     audit.inspector.transaction(statements.map(|sql| query(sql, range.clone())).collect()).await?;
     rows.unlist_pruned(&ids);
     audit.ledger.lock().missing_events.retain(|order| !ids.contains(order));
-    audit.progress.forget(ids).iter().for_each(|order| findings.count_pruned(order));
+    for order in &audit.progress.forget(ids) {
+        findings.count_pruned(order);
+    }
     Ok(())
 }

@@ -19,7 +19,9 @@ pub(crate) struct Reopened {
 
 impl Drop for Reopened {
     fn drop(&mut self) {
-        self.orders.iter().for_each(|order| self.progress.closed(*order, None));
+        for order in &self.orders {
+            self.progress.closed(*order, None);
+        }
     }
 }
 
@@ -30,7 +32,9 @@ impl Audit {
         let mut states = self.states_of(orders);
         states.retain(|_, state| matches!(state, OrderState::Settled(_)));
         let orders: BTreeSet<u64> = states.into_keys().collect();
-        orders.iter().for_each(|order| self.progress.opened(*order));
+        for order in &orders {
+            self.progress.opened(*order);
+        }
         self.ledger.lock().expect_repair(&orders);
         Reopened { orders, progress: self.progress.clone() }
     }

@@ -19,6 +19,20 @@ const POSTPONED_MAX: u32 = 10;
 /// The most ticket holders that are listed.
 const HOLDERS_MAX: usize = 200;
 
+/// The two anomalies that a product's stock can have.
+#[derive(Clone, Copy, Default)]
+struct StockAnomalies {
+    lost_updates: u64,
+    oversold: u64,
+}
+
+impl StockAnomalies {
+    /// Whether either count is higher than in `other`.
+    const fn exceeds(self, other: Self) -> bool {
+        self.lost_updates > other.lost_updates || self.oversold > other.oversold
+    }
+}
+
 /// One product's row, and the number of its orders in the same snapshot.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Level {
@@ -35,11 +49,10 @@ pub(crate) struct Level {
 
 impl Level {
     fn of(record: &Record, account: &Account) -> Self {
-        let (amount, supplied) = (count(record, "amount"), count(record, "supplied"));
         Self {
-            amount,
+            amount: count(record, "amount"),
             deficit: record.number("amount").min(0).unsigned_abs(),
-            supplied,
+            supplied: count(record, "supplied"),
             returned: count(record, "returned"),
             orders: account.counted_orders + count(record, "recent"),
             covered: account.covered,
@@ -57,6 +70,10 @@ impl Level {
     /// The units that were sold although they did not exist. A restock does not undo that.
     pub(crate) fn oversold(self) -> u64 {
         self.shortfall() + self.covered
+    }
+
+    fn anomalies(self) -> StockAnomalies {
+        StockAnomalies { lost_updates: self.lost_updates(), oversold: self.oversold() }
     }
 
     fn shortfall(self) -> u64 {
@@ -81,12 +98,13 @@ struct Account {
     covered: u64,
     /// The level at the last audit.
     level: Level,
-    /// The lost updates and oversold units in the shop's totals.
-    totals: (u64, u64),
+    /// The product's share in the shop's totals.
+    totals: StockAnomalies,
     /// The highest totals that were announced. Lost updates can fall again, by a later stale write.
-    announced: (u64, u64),
-    /// The lost updates and oversold units at the last fix.
-    before_fix: (u64, u64),
+    announced: StockAnomalies,
+    /// The anomalies that the product had at the last fix.
+    before_fix: StockAnomalies,
+    /// The number of audits for which a finding has waited. See [`POSTPONED_MAX`].
     postponed: u32,
     /// The lost updates that a recount has removed since the last audit.
     recounted: u64,
@@ -102,7 +120,7 @@ impl StockAudit {
         let product = order.text("product");
         let account = self.products.entry(product.to_owned()).or_default();
         account.counted_orders += 1;
-        let is_ticket = products.get(product).is_some_and(|it| it.is_ticket);
+        let is_ticket = products.get(product).is_some_and(|product| product.is_ticket);
         if is_ticket && account.counted_holders.len() < HOLDERS_MAX {
             account.counted_holders.push(order.text("customer").to_owned());
         }
@@ -115,7 +133,7 @@ impl StockAudit {
 
     /// The oversold units in the totals that a restock has covered.
     pub(super) fn covered(&self) -> u64 {
-        self.products.values().map(|account| account.level.covered.min(account.totals.1)).sum()
+        self.products.values().map(|account| account.level.covered.min(account.totals.oversold)).sum()
     }
 
     /// Whether a finding waits for orders in flight.
@@ -136,8 +154,8 @@ impl StockAudit {
     /// The products that have lost updates, or else oversold units that no restock has covered.
     pub(crate) fn wrong_products(&self, kind: AnomalyKind) -> Vec<String> {
         let is_wrong = |account: &Account| match kind {
-            AnomalyKind::Oversold => account.totals.1 > account.covered,
-            _ => account.totals.0 > 0,
+            AnomalyKind::Oversold => account.is_oversold(),
+            _ => account.has_lost_updates(),
         };
         self.products.iter().filter(|(_, account)| is_wrong(account)).map(|(name, _)| name.clone()).collect()
     }
@@ -146,15 +164,17 @@ impl StockAudit {
     pub(crate) fn wrong_rows(&self) -> Vec<FlowRow> {
         let mut rows = Vec::new();
         for (name, account) in &self.products {
-            let (kind, evidence) = match account.totals {
-                (1.., _) => (AnomalyKind::LostUpdates, account.lost_evidence),
-                (_, oversold) if oversold > account.covered => {
-                    (AnomalyKind::Oversold, account.oversold_evidence.as_ref().map(|it| it.id))
-                }
-                _ => continue,
-            };
-            let row =
-                FlowRow { product: Some(name.into()), anomaly: Some(kind), evidence, ..FlowRow::default() };
+            let mut row = FlowRow::default();
+            if account.has_lost_updates() {
+                row.anomaly = Some(AnomalyKind::LostUpdates);
+                row.evidence = account.lost_evidence;
+            } else if account.is_oversold() {
+                row.anomaly = Some(AnomalyKind::Oversold);
+                row.evidence = account.oversold_evidence.as_ref().map(|evidence| evidence.id);
+            } else {
+                continue;
+            }
+            row.product = Some(name.into());
             rows.push(row);
         }
         rows
@@ -169,7 +189,7 @@ impl StockAudit {
         for (name, account) in &mut self.products {
             let record = rows.iter().find(|record| record.text("product") == name);
             let level = record.map_or(account.level, |record| Level::of(record, account));
-            account.before_fix = (level.lost_updates(), level.oversold());
+            account.before_fix = level.anomalies();
             orders += level.orders;
         }
         orders
@@ -202,9 +222,10 @@ impl StockAudit {
             if account.recounted > 0 {
                 account.close_recount(audit, name, level.oversold());
             }
-            let has_grown =
-                level.lost_updates() > account.announced.0 || level.oversold() > account.announced.1;
-            // One more audit after the last order has ended, so that a burst is announced once, with its final numbers.
+
+            let has_grown = level.anomalies().exceeds(account.announced);
+            // A finding waits until no order has come since the last audit and none is in flight. A burst is then
+            // announced once, with its final numbers.
             let is_final = level.orders == account.level.orders && product.orders.try_write().is_ok();
             account.level = level;
             if has_grown && !is_final && account.postponed < POSTPONED_MAX {
@@ -213,22 +234,27 @@ impl StockAudit {
             }
             account.postponed = 0;
             account.announce(audit, name);
-            account.totals = (level.lost_updates(), level.oversold());
+            account.totals = level.anomalies();
         }
-        totals.lost_updates = self.products.values().map(|account| account.totals.0).sum();
-        totals.oversold = self.products.values().map(|account| account.totals.1).sum();
+        totals.lost_updates = self.products.values().map(|account| account.totals.lost_updates).sum();
+        totals.oversold = self.products.values().map(|account| account.totals.oversold).sum();
         self.split_totals(audit, totals);
         self.list_holders(audit).await?;
         Ok(orders)
     }
 
+    /// Tells the ledger which part of the totals is from before the last fix, and which is new.
     fn split_totals(&self, audit: &Audit, totals: &Anomalies) {
-        let lost = self.products.values().map(|it| it.totals.0.min(it.before_fix.0)).sum();
-        let oversold = self.products.values().map(|it| it.totals.1.min(it.before_fix.1)).sum();
+        let mut earlier = StockAnomalies::default();
+        for account in self.products.values() {
+            earlier.lost_updates += account.totals.lost_updates.min(account.before_fix.lost_updates);
+            earlier.oversold += account.totals.oversold.min(account.before_fix.oversold);
+        }
         let mut ledger = audit.ledger.lock();
-        (ledger.earlier.lost_updates, ledger.earlier.oversold) = (lost, oversold);
-        (ledger.new.lost_updates, ledger.new.oversold) =
-            (totals.lost_updates - lost, totals.oversold - oversold);
+        ledger.earlier.lost_updates = earlier.lost_updates;
+        ledger.earlier.oversold = earlier.oversold;
+        ledger.new.lost_updates = totals.lost_updates - earlier.lost_updates;
+        ledger.new.oversold = totals.oversold - earlier.oversold;
     }
 
     async fn list_holders(&self, audit: &Audit) -> Result<(), BackendError> {
@@ -251,55 +277,82 @@ impl StockAudit {
 }
 
 impl Account {
-    /// Moves the lost updates to the repaired ones, so that the next is announced as new. Oversold units stay listed.
-    fn close_recount(&mut self, audit: &Audit, product: &str, oversold: u64) {
-        (self.totals.0, self.announced.0, self.before_fix.0) = (0, 0, 0);
-        let finding = self.oversold_evidence.clone().filter(|_| oversold > 0).map(|evidence| {
-            let text = format!("{product} is recounted, and oversold by {oversold}.");
-            (Finding::new(evidence.id, AnomalyKind::Oversold, text, oversold > self.before_fix.1), evidence)
-        });
-        let mut ledger = audit.ledger.lock();
-        ledger.repaired.lost_updates += std::mem::take(&mut self.recounted);
-        ledger.list_for_product(finding, product);
+    const fn has_lost_updates(&self) -> bool {
+        self.totals.lost_updates > 0
     }
 
+    /// Whether the product has oversold units that no restock has covered.
+    const fn is_oversold(&self) -> bool {
+        self.totals.oversold > self.covered
+    }
+
+    /// Moves the lost updates to the repaired ones, so that the next is announced as new. Oversold units stay listed.
+    fn close_recount(&mut self, audit: &Audit, product: &str, oversold: u64) {
+        self.totals.lost_updates = 0;
+        self.announced.lost_updates = 0;
+        self.before_fix.lost_updates = 0;
+        let mut still_listed = None;
+        if oversold > 0
+            && let Some(evidence) = &self.oversold_evidence
+        {
+            let text = format!("{product} is recounted, and oversold by {oversold}.");
+            let is_new = oversold > self.before_fix.oversold;
+            let finding = Finding::new(evidence.id, AnomalyKind::Oversold, text, is_new);
+            still_listed = Some((finding, evidence.clone()));
+        }
+        let mut ledger = audit.ledger.lock();
+        ledger.repaired.lost_updates += std::mem::take(&mut self.recounted);
+        ledger.list_for_product(still_listed, product);
+    }
+
+    /// Publishes each of the product's anomalies that has grown beyond what was announced, and lists one finding.
     fn announce(&mut self, audit: &Audit, product: &str) {
-        let level @ Level { amount, supplied, orders, returned, .. } = self.level;
-        let orders = orders.saturating_sub(returned);
-        let (lost, oversold) = (level.lost_updates(), level.oversold());
-        let updates = if lost == 1 { "update" } else { "updates" };
+        let found = self.level.anomalies();
+        let StockAnomalies { lost_updates: lost, oversold } = found;
+        let newly_lost = lost.saturating_sub(self.announced.lost_updates);
+        let newly_oversold = oversold.saturating_sub(self.announced.oversold);
+
+        let Level { amount, supplied, orders, returned, .. } = self.level;
+        let sold = orders.saturating_sub(returned);
         let taken = supplied.saturating_sub(amount);
+        let updates = if lost == 1 { "update" } else { "updates" };
         let lost_text =
-            format!("{lost} {updates} lost on {product}: {orders} sold, but the stock fell by {taken}.");
+            format!("{lost} {updates} lost on {product}: {sold} sold, but the stock fell by {taken}.");
+
         let publish = |kind, text| {
             let evidence = audit.observer.evidence().of_stock(kind, product, text);
             audit.publish_anomaly(evidence)
         };
-        let of_lost = (lost > self.announced.0).then(|| publish(AnomalyKind::LostUpdates, lost_text.clone()));
-        let of_oversold = (oversold > self.announced.1).then(|| {
-            publish(
-                AnomalyKind::Oversold,
-                format!("{product} is oversold: {orders} sold, {supplied} supplied."),
-            )
-        });
-        for (kind, total, announced) in [
-            (AnomalyKind::LostUpdates, lost, self.announced.0),
-            (AnomalyKind::Oversold, oversold, self.announced.1),
-        ] {
-            if total > announced {
-                audit.observer.flow().add_damage(kind, total - announced, None, Some(product));
-            }
+        // The finding links to the evidence for the lost updates if there is any, since they cause the oversell.
+        let mut linked_evidence = None;
+        if newly_lost > 0 {
+            let evidence = publish(AnomalyKind::LostUpdates, lost_text.clone());
+            self.lost_evidence = Some(evidence.id);
+            linked_evidence = Some(evidence);
         }
-        self.lost_evidence = of_lost.as_ref().map(|it| it.id).or(self.lost_evidence);
-        self.oversold_evidence = of_oversold.clone().or(self.oversold_evidence.take());
-        if let Some(evidence) = of_lost.or(of_oversold) {
+        if newly_oversold > 0 {
+            let text = format!("{product} is oversold: {sold} sold, {supplied} supplied.");
+            let evidence = publish(AnomalyKind::Oversold, text);
+            self.oversold_evidence = Some(evidence.clone());
+            linked_evidence.get_or_insert(evidence);
+        }
+
+        if newly_lost > 0 {
+            audit.observer.flow().add_damage(AnomalyKind::LostUpdates, newly_lost, None, Some(product));
+        }
+        if newly_oversold > 0 {
+            audit.observer.flow().add_damage(AnomalyKind::Oversold, newly_oversold, None, Some(product));
+        }
+
+        if let Some(evidence) = linked_evidence {
             let text = if oversold > 0 { format!("{lost_text} Oversold: {oversold}.") } else { lost_text };
-            let is_new = lost > self.before_fix.0 || oversold > self.before_fix.1;
-            let finding = Finding::new(evidence.id, AnomalyKind::LostUpdates, text, is_new);
-            let finding = Finding { is_oversold: oversold > 0, ..finding };
+            let is_new = found.exceeds(self.before_fix);
+            let mut finding = Finding::new(evidence.id, AnomalyKind::LostUpdates, text, is_new);
+            finding.is_oversold = oversold > 0;
             audit.ledger.lock().list_for_product(Some((finding, evidence)), product);
         }
-        self.announced = (self.announced.0.max(lost), self.announced.1.max(oversold));
+        self.announced.lost_updates += newly_lost;
+        self.announced.oversold += newly_oversold;
     }
 }
 
