@@ -29,6 +29,16 @@ pub(crate) struct Results {
     switches: Arc<Switches>,
 }
 
+/// Whether a trigger ends an earlier one that is still ongoing. A second cut of a link, or a second sale, takes over
+/// from the first.
+fn ends(trigger: &Action, earlier: &Action) -> bool {
+    match (trigger, earlier) {
+        (Action::Cut { target }, Action::Cut { target: earlier_target }) => target == earlier_target,
+        (Action::FlashSale { .. } | Action::EndSale {}, Action::FlashSale { .. }) => true,
+        _ => false,
+    }
+}
+
 impl Results {
     pub(crate) fn new(progress: Arc<Progress>, switches: Arc<Switches>) -> Self {
         Self { records: Mutex::default(), progress, switches }
@@ -48,22 +58,23 @@ impl Results {
 
     /// Starts the result of a trigger that was accepted.
     pub(crate) fn begin(&self, action: u64, trigger: &Action) {
-        let (protections, traffic) = (self.switches.protections(), self.switches.traffic());
+        let protections = self.switches.protections();
+        let traffic = self.switches.traffic();
         let mut records = self.records.lock();
         let mut record = Record::new(ActionResult::new(action, trigger.clone(), protections));
-        (record.result.replicas, record.result.inbox_keeps_s) = (traffic.replicas, traffic.inbox_keeps_s);
-        // A second cut of a link, or a second sale, takes over from the first.
-        let ends = |other: &Action| match (trigger, other) {
-            (Action::Cut { target }, Action::Cut { target: cut }) => target == cut,
-            (Action::FlashSale { .. } | Action::EndSale {}, Action::FlashSale { .. }) => true,
-            _ => false,
-        };
-        for other in records.iter_mut().filter(|other| other.result.ongoing && ends(&other.result.trigger)) {
-            other.end();
-        }
+        record.result.replicas = traffic.replicas;
+        record.result.inbox_keeps_s = traffic.inbox_keeps_s;
         record.result.ongoing = trigger.description().is_ongoing;
+        for earlier in records.iter_mut() {
+            if earlier.result.ongoing && ends(trigger, &earlier.result.trigger) {
+                earlier.end();
+            }
+        }
         records.push_back(record);
-        records.iter_mut().rev().skip(EXCERPTS_KEPT).for_each(|older| older.entries = None);
+
+        for older in records.iter_mut().rev().skip(EXCERPTS_KEPT) {
+            older.entries = None;
+        }
         if records.len() > RESULTS_KEPT {
             // An outage that lasts must go on collecting its orders.
             let oldest = records.iter().position(|record| !record.result.ongoing).unwrap_or(0);
@@ -75,7 +86,9 @@ impl Results {
     pub(crate) fn finish(&self, action: u64, error: Option<String>) {
         self.change(action, |record| {
             record.is_running = false;
-            record.result.ongoing &= error.is_none();
+            if error.is_some() {
+                record.result.ongoing = false;
+            }
             record.result.error = error;
         });
     }
@@ -87,7 +100,11 @@ impl Results {
 
     /// Adds orders to a trigger's result.
     pub(crate) fn add(&self, action: u64, orders: impl IntoIterator<Item = u64>) {
-        self.change(action, |record| orders.into_iter().for_each(|order| record.add(order)));
+        self.change(action, |record| {
+            for order in orders {
+                record.add(order);
+            }
+        });
     }
 
     /// Adds old orders to the result of a replay or a repair. Results that have settled keep what they found in them.
@@ -130,8 +147,13 @@ impl Results {
 
     /// Adds orders that a trigger has met, except those with a random fault, whose damage is not the trigger's.
     fn add_bystanders(&self, is_meant: impl Fn(&Record) -> bool, orders: impl IntoIterator<Item = u64>) {
-        let orders = orders.into_iter().filter(|order| !self.progress.has_random_fault(*order));
-        self.change_newest(is_meant, |record| orders.for_each(|order| record.add(order)));
+        self.change_newest(is_meant, |record| {
+            for order in orders {
+                if !self.progress.has_random_fault(order) {
+                    record.add(order);
+                }
+            }
+        });
     }
 
     /// Names the product of a sale.
@@ -165,7 +187,9 @@ impl Results {
                 outage = Some(record.clone());
             },
         );
-        if let Some((action, outage)) = action.zip(outage) {
+        if let Some(action) = action
+            && let Some(outage) = outage
+        {
             self.change(action, |record| record.take_over(outage));
         }
     }
@@ -177,11 +201,12 @@ impl Results {
 
     /// An order's rows have changed without a delivery, so its ongoing results must settle again.
     pub(crate) fn read_again(&self, order: u64) {
-        for record in
-            self.records.lock().iter_mut().filter(|record| record.result.ongoing && record.has(order))
-        {
-            (record.result.settled, record.is_unsent) = (false, true);
-            record.resumptions += 1;
+        for record in self.records.lock().iter_mut() {
+            if record.result.ongoing && record.has(order) {
+                record.result.settled = false;
+                record.is_unsent = true;
+                record.resumptions += 1;
+            }
         }
     }
 
@@ -224,7 +249,8 @@ impl Results {
     pub(crate) fn note_retention(&self, keeps_s: u64) {
         for record in self.records.lock().iter_mut().filter(|record| record.result.is_open()) {
             let shortest = record.result.inbox_keeps_s.map_or(keeps_s, |known| known.min(keeps_s));
-            (record.result.inbox_keeps_s, record.is_unsent) = (Some(shortest), true);
+            record.result.inbox_keeps_s = Some(shortest);
+            record.is_unsent = true;
         }
     }
 
@@ -286,16 +312,20 @@ impl Results {
     /// The short form of the newest results, for a snapshot.
     pub(crate) fn newest(&self) -> Vec<ActionResult> {
         let records = self.records.lock();
-        records.iter().skip(records.len().saturating_sub(SNAPSHOT_RESULTS_MAX)).map(Record::brief).collect()
+        let older = records.len().saturating_sub(SNAPSHOT_RESULTS_MAX);
+        records.iter().skip(older).map(Record::brief).collect()
     }
 
     /// The short form of the results that have changed since the last call, for a sample.
     pub(crate) fn take_unsent(&self) -> Vec<ActionResult> {
-        let mut records = self.records.lock();
-        let take = |record: &mut Record| {
+        let mut unsent = Vec::new();
+        for record in self.records.lock().iter_mut() {
             record.follow(&self.progress);
-            std::mem::take(&mut record.is_unsent).then(|| record.brief())
-        };
-        records.iter_mut().filter_map(take).collect()
+            if record.is_unsent {
+                record.is_unsent = false;
+                unsent.push(record.brief());
+            }
+        }
+        unsent
     }
 }

@@ -29,15 +29,23 @@ struct Due {
     settled_as: Option<Extent>,
 }
 
-/// A result's number of orders, whether it is ongoing, and its number of resumptions.
-type Extent = (usize, bool, u64);
+/// What a result covers. If this changes while its rows are being read, they are out of date, and it does not settle.
+#[derive(PartialEq, Eq)]
+struct Extent {
+    orders: usize,
+    is_ongoing: bool,
+    resumptions: u64,
+}
 
 impl Record {
     fn extent(&self) -> Extent {
-        (self.orders.len(), self.result.ongoing, self.resumptions)
+        Extent { orders: self.orders.len(), is_ongoing: self.result.ongoing, resumptions: self.resumptions }
     }
 
     fn due(&self, counted_up_to: u64) -> Option<Due> {
+        if self.result.settled {
+            return None;
+        }
         let is_judged = |(id, state): (&u64, &OrderState)| match state {
             OrderState::Placing | OrderState::InFlight => false,
             OrderState::Refused => true,
@@ -45,8 +53,11 @@ impl Record {
             OrderState::Parked | OrderState::Settled(_) => *id <= counted_up_to,
         };
         let is_settled = !self.is_running && self.orders.iter().all(is_judged);
-        let is_due = is_settled || self.result.ongoing && self.rows_read.elapsed() >= ONGOING_READ_EVERY;
-        (is_due && !self.result.settled).then(|| Due {
+        let needs_refresh = self.result.ongoing && self.rows_read.elapsed() >= ONGOING_READ_EVERY;
+        if !is_settled && !needs_refresh {
+            return None;
+        }
+        Some(Due {
             action: self.result.action,
             examples: self.examples(ORDERS_READ_MAX),
             ticket: self.ticket.clone(),
@@ -58,10 +69,13 @@ impl Record {
 
 /// Stores a page in a result, oldest row first.
 fn store(result: &mut ActionResult, table: &str, marked: MarkedRows) {
-    let (mut rows, mut wrong) = (marked.page.rows, marked.wrong);
+    let mut rows = marked.page.rows;
+    let mut wrong = marked.wrong;
     rows.reverse();
     wrong.reverse();
-    wrong.iter_mut().for_each(|mark| mark.index = rows.len() - 1 - mark.index);
+    for mark in &mut wrong {
+        mark.index = rows.len() - 1 - mark.index;
+    }
     result.rows.insert(table.to_owned(), rows);
     result.wrong.insert(table.to_owned(), wrong);
 }
@@ -75,12 +89,7 @@ impl Results {
         feed: &Feed,
         counted_up_to: u64,
     ) -> Result<(), ShopError> {
-        let due = |record: &mut Record| {
-            record.follow(&self.progress);
-            record.due(counted_up_to)
-        };
-        let due: Vec<Due> = self.records.lock().iter_mut().filter_map(due).collect();
-        for Due { action, examples, ticket, shown_product, settled_as } in due {
+        for Due { action, examples, ticket, shown_product, settled_as } in self.find_due(counted_up_to) {
             if let Some(ticket) = &ticket {
                 self.record_stock(audit, action, Some(ticket), Some(Level::default())).await?;
             }
@@ -96,7 +105,9 @@ impl Results {
             observer.catch_up().await;
             self.change(action, |record| {
                 record.follow(&self.progress);
-                pages.into_iter().for_each(|(table, page)| store(&mut record.result, table, page));
+                for (table, page) in pages {
+                    store(&mut record.result, table, page);
+                }
                 record.rows_read = Instant::now();
                 record.result.settled = settled_as == Some(record.extent());
                 if !record.result.is_open() {
@@ -106,6 +117,16 @@ impl Results {
             feed.wake();
         }
         Ok(())
+    }
+
+    /// Brings all results up to date, and returns those whose rows are to be read now.
+    fn find_due(&self, counted_up_to: u64) -> Vec<Due> {
+        let mut due = Vec::new();
+        for record in self.records.lock().iter_mut() {
+            record.follow(&self.progress);
+            due.extend(record.due(counted_up_to));
+        }
+        due
     }
 
     /// Stores the stock of one product, or of all, in a result. With the level from `before` the trigger, it also
@@ -119,20 +140,23 @@ impl Results {
     ) -> Result<(), ShopError> {
         let filter = product.map(RowFilter::of_product).unwrap_or_default();
         let mut page = audit.pages().page(STOCK, &filter, None, TABLE_ROWS_MAX).await?;
-        let mut rise = (0, 0);
-        if let Some((product, before)) = product.zip(before) {
+        let mut newly_lost = 0;
+        let mut newly_oversold = 0;
+        if let Some(product) = product
+            && let Some(before) = before
+        {
             let now = audit.stock_level(product).await?;
-            rise = (
-                now.lost_updates().saturating_sub(before.lost_updates()),
-                now.oversold().saturating_sub(before.oversold()),
-            );
-            // The audit may not have seen this level yet.
-            let is_wrong = now.lost_updates() > 0 && !page.page.rows.is_empty();
-            page.wrong =
-                Vec::from_iter(is_wrong.then_some(WrongRow { index: 0, kind: AnomalyKind::LostUpdates }));
+            newly_lost = now.lost_updates().saturating_sub(before.lost_updates());
+            newly_oversold = now.oversold().saturating_sub(before.oversold());
+            // The page has the marks of the last audit, which may not have seen this level yet.
+            page.wrong.clear();
+            if now.lost_updates() > 0 && !page.page.rows.is_empty() {
+                page.wrong.push(WrongRow { index: 0, kind: AnomalyKind::LostUpdates });
+            }
         }
         self.change(action, |record| {
-            (record.result.anomalies.lost_updates, record.result.anomalies.oversold) = rise;
+            record.result.anomalies.lost_updates = newly_lost;
+            record.result.anomalies.oversold = newly_oversold;
             store(&mut record.result, STOCK, page);
         });
         Ok(())

@@ -108,22 +108,37 @@ impl Record {
         self.meter.count(entry);
         let is_among_first =
             self.first_own.is_some_and(|first| (first..first + ORDERS_WITH_ENTRIES).contains(&order));
-        if let Some(entries) = self.entries.as_mut().filter(|it| is_among_first && it.len() < ENTRIES_MAX) {
+        if is_among_first
+            && let Some(entries) = &mut self.entries
+            && entries.len() < ENTRIES_MAX
+        {
             entries.push(entry.clone());
         }
-        if let Event::OperationBegan { row, .. } = &entry.event {
-            self.requested.insert(order, row.key.clone());
-        } else if let (Event::OperationEnded { .. }, Some(began_us)) = (&entry.event, entry.began_us)
-            && let Some(product) = self.requested.remove(&order)
-        {
-            let slowest_ms = self.result.slowest_ms.entry(product.into()).or_default();
-            *slowest_ms = entry.at_us.saturating_sub(began_us).div_ceil(1_000).max(*slowest_ms);
+        self.time_request(order, entry);
+    }
+
+    /// Keeps the longest time that a request for each product has taken.
+    fn time_request(&mut self, order: u64, entry: &Entry) {
+        match &entry.event {
+            Event::OperationBegan { row, .. } => {
+                self.requested.insert(order, row.key.clone());
+            }
+            Event::OperationEnded { .. } => {
+                let Some(began_us) = entry.began_us else { return };
+                let Some(product) = self.requested.remove(&order) else { return };
+                let took_ms = entry.at_us.saturating_sub(began_us).div_ceil(1_000);
+                let slowest_ms = self.result.slowest_ms.entry(product.into()).or_default();
+                *slowest_ms = took_ms.max(*slowest_ms);
+            }
+            _ => {}
         }
     }
 
     /// Ends the result's outage or sale. The audit then reads its rows once more.
     pub(super) fn end(&mut self) {
-        (self.result.ongoing, self.result.settled, self.is_unsent) = (false, false, true);
+        self.result.ongoing = false;
+        self.result.settled = false;
+        self.is_unsent = true;
     }
 
     /// A held event is delivered with these switches. A consumer's protection counts as on only if it always was.
@@ -136,25 +151,32 @@ impl Record {
             result.protections.ordering = now.ordering;
         }
         result.settled = false;
-        result.ongoing &= !was_last;
+        if was_last {
+            result.ongoing = false;
+        }
         self.resumptions += 1;
     }
 
     /// Continues with the orders of an outage.
     pub(super) fn take_over(&mut self, outage: Self) {
-        let ActionResult { protections, switched, truncated, .. } = outage.result;
-        (self.result.protections, self.result.switched, self.result.truncated) =
-            (protections, switched, truncated);
-        (self.orders, self.meter, self.evidence) = (outage.orders, outage.meter, outage.evidence);
-        (self.first_own, self.entries) = (outage.first_own, outage.entries);
+        self.result.protections = outage.result.protections;
+        self.result.switched = outage.result.switched;
+        self.result.truncated = outage.result.truncated;
+        self.orders = outage.orders;
+        self.meter = outage.meter;
+        self.evidence = outage.evidence;
+        self.first_own = outage.first_own;
+        self.entries = outage.entries;
         self.joined = self.orders.keys().copied().collect();
     }
 
     pub(super) fn switch(&mut self, now: Protections, replicas: u64, changed: &[Protection]) {
-        // A burst or a slow consumer may wait for the one before it, a sale for its first order, and a hold for its
-        // first delivery.
+        // A trigger that has had no effect yet will run wholly under the new switches. A burst or a slow consumer may
+        // still wait for the one before it, a sale for its first order, and a hold for its first delivery.
         let is_untouched_hold = self.result.trigger == Action::Hold {} && self.resumptions == 0;
-        if is_untouched_hold || self.orders.is_empty() && !matches!(self.result.trigger, Action::Cut { .. }) {
+        let is_outage = matches!(self.result.trigger, Action::Cut { .. });
+        let awaits_first_order = self.orders.is_empty() && !is_outage;
+        if is_untouched_hold || awaits_first_order {
             self.result.protections = now;
             self.result.replicas = replicas;
         } else if self.ticket.is_some() && self.result.settled {
@@ -171,11 +193,26 @@ impl Record {
             if !self.has_shipped_again(progress) {
                 return;
             }
-            (self.result.settled, self.meter.counters) = (false, self.result.counters);
+            self.result.settled = false;
+            self.meter.counters = self.result.counters;
         }
-        let kept = Vec::from_iter(self.handed_over.iter().filter_map(|id| self.orders.remove_entry(id)));
+        self.update_orders(progress);
+        self.update_totals();
+    }
+
+    /// Fetches the state of each order. One that was handed over keeps the state that it had then.
+    fn update_orders(&mut self, progress: &Progress) {
+        let mut set_aside = Vec::new();
+        for id in &self.handed_over {
+            set_aside.extend(self.orders.remove_entry(id));
+        }
         progress.update_states(&mut self.orders);
-        self.orders.extend(kept);
+        self.orders.extend(set_aside);
+    }
+
+    /// Sums the orders up into the result.
+    fn update_totals(&mut self) {
+        // These two belong to a product, not to an order, so the orders cannot supply them.
         let mut anomalies = Anomalies {
             lost_updates: self.result.anomalies.lost_updates,
             oversold: self.result.anomalies.oversold,
@@ -191,13 +228,17 @@ impl Record {
                 }
             }
         }
+
         let placed = self.orders.iter().filter(|(_, state)| state.is_placed());
         let result = &mut self.result;
         result.orders = placed.map(|(id, _)| *id).collect();
         let mut counters = self.meter.counters;
         counters.orders = result.orders.len() as u64;
-        self.is_unsent |= (anomalies, counters) != (result.anomalies, result.counters);
-        (result.anomalies, result.counters) = (anomalies, counters);
+        if anomalies != result.anomalies || counters != result.counters {
+            self.is_unsent = true;
+        }
+        result.anomalies = anomalies;
+        result.counters = counters;
         result.orders_missing_events = (anomalies.lost_events > 0).then_some(missing_events);
         result.evidence = self.evidence.iter().map(|evidence| evidence.id).collect();
     }
@@ -219,7 +260,7 @@ impl Record {
     pub(super) fn examples(&self, limit: usize) -> Vec<u64> {
         let mut orders = self.result.orders.clone();
         let is_wrong =
-            |id: &u64| matches!(self.orders.get(id), Some(OrderState::Settled(it)) if it.is_wrong());
+            |id: &u64| matches!(self.orders.get(id), Some(OrderState::Settled(order)) if order.is_wrong());
         orders.sort_by_key(|id| (!is_wrong(id), Some(*id) < self.first_own));
         orders.truncate(limit);
         orders.sort_unstable();
@@ -236,16 +277,15 @@ impl Record {
         brief.wrong.clear();
         for (table, rows) in &mut brief.rows {
             for (index, row) in std::mem::take(rows).into_iter().enumerate() {
-                if order_of_row(table, &row).is_none_or(|order| orders.contains(&order)) {
-                    if let Some(kind) = self.result.mark(table, index) {
-                        brief
-                            .wrong
-                            .entry(table.clone())
-                            .or_default()
-                            .push(WrongRow { index: rows.len(), kind });
-                    }
-                    rows.push(row);
+                let is_shown = order_of_row(table, &row).is_none_or(|order| orders.contains(&order));
+                if !is_shown {
+                    continue;
                 }
+                if let Some(kind) = self.result.mark(table, index) {
+                    let mark = WrongRow { index: rows.len(), kind };
+                    brief.wrong.entry(table.clone()).or_default().push(mark);
+                }
+                rows.push(row);
             }
         }
         brief.orders = orders;
