@@ -54,19 +54,21 @@ const WRITERS: &[(&str, Writer)] = &[
 
 // A scene without its listing does not compile.
 const _: () = {
-    let (mut chapters, mut index) = (CHAPTERS, 0);
+    let mut chapters = CHAPTERS;
+    let mut index = 0;
     while let [chapter, later_chapters @ ..] = chapters {
         let mut scenes = chapter.scenes;
         while let [scene, later_scenes @ ..] = scenes {
             let has_writer = index < WRITERS.len() && WRITERS[index].0.eq_ignore_ascii_case(scene.name);
             assert!(has_writer, "WRITERS must name every scene, in the order of CHAPTERS");
-            (scenes, index) = (later_scenes, index + 1);
+            scenes = later_scenes;
+            index += 1;
         }
         chapters = later_chapters;
     }
 };
 
-/// A side that has ended.
+/// One side of a scene, with or without the protection, after it has ended.
 struct Played<'a> {
     verdict: &'a ActionResult,
     /// The trace of the first order.
@@ -79,8 +81,9 @@ struct Played<'a> {
 /// The listing of a side that has ended with `verdict`; `None` if the traces lack one of its steps or statements.
 pub(crate) fn listing(scene: &SceneSpec, verdict: &ActionResult, traces: &[Trace]) -> Option<Listing> {
     let (_, write) = WRITERS.iter().find(|(name, _)| *name == scene.name)?;
-    let played =
-        Played { verdict, trace: traces.first()?, traces, is_intact: verdict.anomalies.total() == 0 };
+    let trace = traces.first()?;
+    let is_intact = verdict.anomalies.total() == 0;
+    let played = Played { verdict, trace, traces, is_intact };
     Some(write(&played)?.listing)
 }
 
@@ -115,17 +118,22 @@ impl Code {
     /// Reads a line's margin; `None` if this side does not have the line.
     fn line(&self, step: &TraceStep, written: &str) -> Option<CodeLine> {
         let (margin, text) = written.split_at_checked(MARGIN)?;
-        let (text, remark) =
-            text.split_once(" -- ").map_or((text, None), |(text, remark)| (text, Some(remark)));
-        let line = CodeLine {
+        let is_added = margin.contains('+');
+        if is_added && !self.is_protected {
+            return None;
+        }
+        let (text, remark) = match text.split_once(" -- ") {
+            Some((text, remark)) => (text, Some(remark)),
+            None => (text, None),
+        };
+        Some(CodeLine {
             seq: step.seq,
             text: text.to_owned(),
             remark: remark.map(str::to_owned),
-            is_added: margin.contains('+'),
+            is_added,
             decides: margin.contains('>'),
             ..CodeLine::default()
-        };
-        (self.is_protected || !line.is_added).then_some(line)
+        })
     }
 
     /// Adds a line that is no statement of the trace.
@@ -143,7 +151,8 @@ impl Code {
         let pattern = lines.iter().map(|line| line.text.as_str()).collect::<Vec<_>>().join("\n");
         let shown = step.sql.iter().find_map(|sql| pattern::show(&pattern, sql))?;
         for (mut line, text) in lines.into_iter().zip(shown.short.lines()) {
-            (line.text, line.statement) = (text.to_owned(), Some(shown.whole.clone()));
+            line.text = text.to_owned();
+            line.statement = Some(shown.whole.clone());
             self.listing.lines.push(line);
         }
         Some(self)
@@ -163,7 +172,9 @@ impl Code {
     /// Marks the last statement or comment as not reached at this step.
     fn skipped_at(&mut self, step: &TraceStep) {
         for line in self.listing.lines.iter_mut().rev() {
-            (line.seq, line.is_skipped) = (step.seq, true);
+            line.seq = step.seq;
+            line.is_skipped = true;
+            // Only the first line of a statement is not indented.
             if !line.text.starts_with(' ') {
                 break;
             }

@@ -18,13 +18,11 @@ pub(crate) const ADDED_VERSION_CHECK: &str = "+>   where order_view.version < ex
 
 /// Begins a transaction that the inbox guards. `margin` is that of the inbox's lines.
 pub(crate) fn begin_with_inbox(code: &mut Code, handled: &TraceStep, margin: &str) -> Option<()> {
-    let [insert, on_conflict, branch] = [
-        "insert into inbox (id, …) values (?, …)",
-        "  on conflict (id) do nothing",
-        "-- if 0 rows: skip to the commit",
-    ]
-    .map(|line| format!("{margin:2} {line}"));
-    code.sql(handled, &["   begin"])?.sql(handled, &[&insert, &on_conflict])?;
+    let insert = format!("{margin:2} insert into inbox (id, …) values (?, …)");
+    let on_conflict = format!("{margin:2}   on conflict (id) do nothing");
+    let branch = format!("{margin:2} -- if 0 rows: skip to the commit");
+    code.sql(handled, &["   begin"])?;
+    code.sql(handled, &[&insert, &on_conflict])?;
     if handled.kind == StepKind::DuplicateDropped {
         code.result("0 rows: handled before");
     }
@@ -33,14 +31,16 @@ pub(crate) fn begin_with_inbox(code: &mut Code, handled: &TraceStep, margin: &st
 }
 
 pub(crate) fn commit_and_acknowledge(code: &mut Code, handled: &TraceStep) -> Option<()> {
-    code.sql(handled, &["   commit"])?
-        .comment(handled, "   -- acknowledge the message, only after the commit");
+    code.sql(handled, &["   commit"])?;
+    code.comment(handled, "   -- acknowledge the message, only after the commit");
     Some(())
 }
 
 /// Writes an event into the view, with the line of a version check if there is one.
 pub(crate) fn write_view(code: &mut Code, handled: &TraceStep, check: Option<&str>) -> Option<()> {
-    view_result(code.sql(handled, &[UPSERT, check.as_slice()].concat())?, handled);
+    let upsert = [UPSERT, check.as_slice()].concat();
+    code.sql(handled, &upsert)?;
+    view_result(code, handled);
     Some(())
 }
 

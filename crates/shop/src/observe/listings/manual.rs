@@ -12,10 +12,12 @@ use super::writes::{
 pub(crate) fn latest_attempt(race: &Race, buyer: u64, trace: &Trace) -> Option<Listing> {
     let events = race.events.iter().filter(|event| event.buyer == buyer);
     let steps: Vec<&TraceStep> = events.map(|event| &event.step).collect();
+    // A conflict ends an attempt.
     let attempt = steps.split_inclusive(|step| step.kind == StepKind::Conflict).next_back()?;
     let title = if attempt.len() < steps.len() { "retry" } else { "code so far" };
     let mut code = Code::new(format!("Buyer {buyer}'s {title}"), trace, true);
-    let (rival, mut has_waited) = (Race::rival(buyer), false);
+    let rival = Race::rival(buyer);
+    let mut has_waited = false;
     for event in attempt {
         let step = trace.steps.iter().find(|step| step.seq == event.seq && step.stock == event.stock)?;
         match event.kind {
@@ -66,31 +68,46 @@ fn read(code: &mut Code, stock: Stock, trace: &Trace, step: &TraceStep, has_wait
 fn write(code: &mut Code, stock: Stock, step: &TraceStep, rival: u64) -> Option<()> {
     const DECREMENT: &[&str] =
         &["+> update stock set amount = amount - 1, …", " >   where product = ?", "+>   and amount > 0"];
-    // A row lock has begun its transaction before the read.
+    // This statement may be missing: with a row lock, the transaction has begun before the read.
     code.sql(step, &["   begin"]);
-    match stock {
-        Stock::Optimistic => code.sql(step, CHECKED_WRITE)?,
-        Stock::AtomicUpdate => code.sql(step, DECREMENT)?,
-        Stock::DistributedLock => code.sql(step, FENCED_WRITE)?,
-        _ => code.sql(step, WRITE)?,
+    let update = match stock {
+        Stock::Optimistic => CHECKED_WRITE,
+        Stock::AtomicUpdate => DECREMENT,
+        Stock::DistributedLock => FENCED_WRITE,
+        _ => WRITE,
     };
+    code.sql(step, update)?;
     match (step.stock, step.overwrote) {
         (Some(row), Some(_)) => code.wrong(format!("wrote {} over buyer {rival}'s update", row.amount)),
         (Some(row), None) => code.result(format!("wrote {}", row.amount)),
         (None, _) => code.result("0 rows"),
     }
-    match stock {
-        Stock::Optimistic | Stock::DistributedLock => code.comment(step, IF_CONFLICT),
-        Stock::AtomicUpdate => code.comment(step, "+  -- if 0 rows: roll back; sold out"),
-        _ => &mut *code,
-    };
+    if let Some(comment) = no_rows_comment(stock) {
+        code.comment(step, comment);
+    }
     if step.kind == StepKind::Committed {
         commit_order(code, step)?;
-        match stock {
-            Stock::Mutex => code.comment(step, UNLOCK),
-            Stock::DistributedLock | Stock::UnfencedLock => code.comment(step, RELEASE),
-            _ => code,
-        };
+        if let Some(comment) = unlock_comment(stock) {
+            code.comment(step, comment);
+        }
     }
     Some(())
+}
+
+/// The line that says what happens if the write's condition matches no row.
+fn no_rows_comment(stock: Stock) -> Option<&'static str> {
+    match stock {
+        Stock::Optimistic | Stock::DistributedLock => Some(IF_CONFLICT),
+        Stock::AtomicUpdate => Some("+  -- if 0 rows: roll back; sold out"),
+        _ => None,
+    }
+}
+
+/// The line that gives a lock back after the commit.
+fn unlock_comment(stock: Stock) -> Option<&'static str> {
+    match stock {
+        Stock::Mutex => Some(UNLOCK),
+        Stock::DistributedLock | Stock::UnfencedLock => Some(RELEASE),
+        _ => None,
+    }
 }

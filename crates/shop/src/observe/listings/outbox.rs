@@ -17,34 +17,35 @@ fn begin(trace: &Trace, commit: &TraceStep, has_outbox: bool) -> Option<Code> {
 }
 
 fn commit_with_event(code: &mut Code, commit: &TraceStep) -> Option<()> {
-    code.sql(commit, &["+> insert into outbox (id, …) values (?, …)"])?.sql(commit, &[" > commit"]).map(drop)
+    code.sql(commit, &["+> insert into outbox (id, …) values (?, …)"])?;
+    code.sql(commit, &[" > commit"])?;
+    Some(())
 }
 
 fn mark_sent(code: &mut Code, published: &TraceStep) -> Option<()> {
+    const MARK_SENT: &[&str] =
+        &["+  update outbox set state = ?", "+    where id in (…) -- only the confirmed rows"];
     code.caveat("A crash before the last update publishes the event again, so consumers need an inbox.");
-    code.sql(
-        published,
-        &["+  update outbox set state = ?", "+    where id in (…) -- only the confirmed rows"],
-    )
-    .map(drop)
+    code.sql(published, MARK_SENT)?;
+    Some(())
 }
 
 pub(crate) fn service_crash(&Played { trace, is_intact: has_outbox, .. }: &Played<'_>) -> Option<Code> {
-    let (commit, crash) = (step(trace, StepKind::Committed, SHIPPED)?, first(trace, StepKind::Crashed)?);
+    const UPDATE_ORDER: &[&str] = &[
+        " > update orders set status = ?, version = ?",
+        " >   where id = ? and version < ?",
+        " >   and status <> ?",
+    ];
+    let commit = step(trace, StepKind::Committed, SHIPPED)?;
+    let crash = first(trace, StepKind::Crashed)?;
     let mut code = begin(trace, commit, has_outbox)?;
-    code.sql(
-        commit,
-        &[
-            " > update orders set status = ?, version = ?",
-            " >   where id = ? and version < ?",
-            " >   and status <> ?",
-        ],
-    )?;
+    code.sql(commit, UPDATE_ORDER)?;
     code.comment(commit, "+  -- if 0 rows: skip to the commit");
     commit_with_event(&mut code, commit)?;
     code.comment(crash, " > -- the service crashes");
     if let Some(published) = step(trace, StepKind::Published, SHIPPED) {
-        code.comment(published, READ_UNSENT).comment(published, PUBLISH).result("the broker has “shipped”");
+        code.comment(published, READ_UNSENT);
+        code.comment(published, PUBLISH).result("the broker has “shipped”");
         mark_sent(&mut code, published)?;
     } else {
         code.comment(crash, " > -- publish “shipped”").skipped_at(crash);
@@ -54,12 +55,14 @@ pub(crate) fn service_crash(&Played { trace, is_intact: has_outbox, .. }: &Playe
 }
 
 pub(super) fn outage(&Played { trace, is_intact: has_outbox, .. }: &Played<'_>) -> Option<Code> {
-    let (commit, failed) =
-        (step(trace, StepKind::Committed, PLACED)?, step(trace, StepKind::PublishFailed, PLACED)?);
+    let commit = step(trace, StepKind::Committed, PLACED)?;
+    let failed = step(trace, StepKind::PublishFailed, PLACED)?;
     let mut code = begin(trace, commit, has_outbox)?;
-    commit_with_event(code.sql(commit, &[" > insert into orders …"])?, commit)?;
+    code.sql(commit, &[" > insert into orders …"])?;
+    commit_with_event(&mut code, commit)?;
     if let Some(published) = steps(trace, StepKind::Published, PLACED).last() {
-        code.comment(failed, READ_UNSENT).comment(failed, PUBLISH).result("no broker: the row stays unsent");
+        code.comment(failed, READ_UNSENT);
+        code.comment(failed, PUBLISH).result("no broker: the row stays unsent");
         code.comment(published, "+> -- if it fails: retry, before the order's next row");
         code.result("the broker has “placed”");
         mark_sent(&mut code, published)?;
@@ -77,5 +80,6 @@ pub(crate) fn relay_crash(&Played { trace, is_intact: has_inbox, .. }: &Played<'
     code.comment(again, " > -- it publishes the row again, with the same id");
     code.sql(again, &["   update outbox set state = ?", "     where id in (…) -- only the confirmed rows"])?;
     code.comment(steps(trace, StepKind::Delivered, SHIPPED).nth(1)?, "   -- the consumer receives the copy");
-    handle_copy(&mut code, trace).map(|()| code)
+    handle_copy(&mut code, trace)?;
+    Some(code)
 }

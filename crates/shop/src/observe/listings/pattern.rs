@@ -16,20 +16,32 @@ pub(super) struct Shown {
 
 /// Shows a statement, if it matches the pattern token by token.
 pub(super) fn show(pattern: &str, sql: &Sql) -> Option<Shown> {
-    let fill = |token: Token| match token {
-        Token::Placeholder(name) => {
-            let index = name.strip_prefix('$')?.parse::<usize>().ok()?.checked_sub(1)?;
-            sql.values.get(index).map(ToString::to_string)
-        }
-        other => Some(other.to_string()),
-    };
-    let whole: Vec<String> = tokens(&sql.text)?.into_iter().map(fill).collect::<Option<_>>()?;
+    let whole = tokens_with_values(sql)?;
     let mut short: Vec<String> = tokens(pattern)?.iter().map(ToString::to_string).collect();
     let values = values_of(&without_spaces(&short), &without_spaces(&whole))?;
     for (place, value) in short.iter_mut().filter(|token| *token == VALUE).zip(values) {
         *place = value.to_owned();
     }
     Some(Shown { short: short.concat(), whole: whole.concat() })
+}
+
+/// The tokens of a statement, with each placeholder such as `$1` replaced by its value.
+fn tokens_with_values(sql: &Sql) -> Option<Vec<String>> {
+    let mut filled = Vec::new();
+    for token in tokens(&sql.text)? {
+        if let Token::Placeholder(name) = token {
+            let number: usize = name.strip_prefix('$')?.parse().ok()?;
+            let value = sql.values.get(number.checked_sub(1)?)?;
+            filled.push(value.to_string());
+        } else {
+            filled.push(token.to_string());
+        }
+    }
+    Some(filled)
+}
+
+fn is_literal(token: &str) -> bool {
+    token.starts_with('\'') || token.parse::<i64>().is_ok()
 }
 
 fn tokens(text: &str) -> Option<Vec<Token>> {
@@ -48,10 +60,10 @@ fn values_of<'a>(pattern: &[&str], statement: &[&'a str]) -> Option<Vec<&'a str>
         ([HIDDEN, pattern @ ..], _) => {
             (1..=statement.len()).find_map(|hidden| values_of(pattern, &statement[hidden..]))
         }
-        ([VALUE, pattern @ ..], [value, rest @ ..])
-            if value.starts_with('\'') || value.parse::<i64>().is_ok() =>
-        {
-            Some([vec![*value], values_of(pattern, rest)?].concat())
+        ([VALUE, pattern @ ..], [value, rest @ ..]) if is_literal(value) => {
+            let mut values = values_of(pattern, rest)?;
+            values.insert(0, value);
+            Some(values)
         }
         ([expected, pattern @ ..], [found, rest @ ..]) if expected == found => values_of(pattern, rest),
         _ => None,

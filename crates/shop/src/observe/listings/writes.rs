@@ -31,9 +31,10 @@ pub(crate) const TRANSACTION_ALONE: &str =
 
 /// The second order to commit, which meets the write of the first.
 pub(super) fn race(&Played { verdict, traces, .. }: &Played<'_>) -> Option<Code> {
-    let written = |trace: &&Trace| first(trace, StepKind::Committed)?.stock.map(|row| row.version);
-    let trace = traces.iter().find(|trace| written(trace) == Some(2))?;
-    let (read, commit) = (first(trace, StepKind::Read)?, first(trace, StepKind::Committed)?);
+    let written_version = |trace: &Trace| first(trace, StepKind::Committed)?.stock.map(|row| row.version);
+    let trace = traces.iter().find(|trace| written_version(trace) == Some(2))?;
+    let read = first(trace, StepKind::Read)?;
+    let commit = first(trace, StepKind::Committed)?;
     let mut code = Code::new(format!("Buyer {}, the second to write", trace.order_id), trace, true);
     code.caveat(TRANSACTION_ALONE);
     match verdict.protections.stock {
@@ -57,7 +58,8 @@ fn wait_of(trace: &Trace) -> &'static str {
 
 fn read_then_write(code: &mut Code, read: &TraceStep, commit: &TraceStep) -> Option<()> {
     code.sql(read, READ)?.result(format!("read {}", read.stock?.amount));
-    code.comment(read, IF_SOLD_OUT).sql(commit, &["   begin"])?;
+    code.comment(read, IF_SOLD_OUT);
+    code.sql(commit, &["   begin"])?;
     write(code, commit)?;
     commit_order(code, commit)
 }
@@ -74,14 +76,18 @@ fn write(code: &mut Code, commit: &TraceStep) -> Option<()> {
 }
 
 pub(crate) fn commit_order(code: &mut Code, commit: &TraceStep) -> Option<()> {
-    code.sql(commit, &["   insert into orders …"])?.sql(commit, &["   commit"]).map(drop)
+    code.sql(commit, &["   insert into orders …"])?;
+    code.sql(commit, &["   commit"])?;
+    Some(())
 }
 
 fn check_version(code: &mut Code, trace: &Trace, read: &TraceStep, commit: &TraceStep) -> Option<()> {
-    let (conflict, seen) = (first(trace, StepKind::Conflict)?, read.stock?);
+    let conflict = first(trace, StepKind::Conflict)?;
+    let seen = read.stock?;
     code.sql(read, READ_VERSION)?;
     code.result(format!("read {}, version {}", seen.amount, seen.version));
-    code.comment(read, IF_SOLD_OUT).sql(conflict, &["   begin"])?;
+    code.comment(read, IF_SOLD_OUT);
+    code.sql(conflict, &["   begin"])?;
     code.sql(conflict, CHECKED_WRITE)?.result("0 rows: it has changed");
     code.comment(first(trace, StepKind::Retry)?, IF_CONFLICT);
     commit_order(code, commit)?;
@@ -100,11 +106,21 @@ pub(crate) fn locking_read(code: &mut Code, trace: &Trace, read: &TraceStep, out
         code.sql(read, READ)?.result(outcome);
         code.comment(read, "+>   for update -- PostgreSQL's lock; not run on SQLite");
     } else {
-        trace.steps.iter().find_map(|step| code.sql(step, &["   begin"]).map(drop))?;
+        add_first_begin(code, trace)?;
         code.sql(read, &[READ, &["+>   for update"]].concat())?.result(outcome);
     }
     code.comment(read, "   -- if amount < 1: roll back, sold out");
     Some(())
+}
+
+/// Adds the trace's first `begin`. If the read had to wait, that statement belongs to the wait's step.
+fn add_first_begin(code: &mut Code, trace: &Trace) -> Option<()> {
+    for step in &trace.steps {
+        if code.sql(step, &["   begin"]).is_some() {
+            return Some(());
+        }
+    }
+    None
 }
 
 fn lock_row(code: &mut Code, trace: &Trace, read: &TraceStep, commit: &TraceStep) -> Option<()> {
@@ -115,22 +131,26 @@ fn lock_row(code: &mut Code, trace: &Trace, read: &TraceStep, commit: &TraceStep
 }
 
 pub(crate) fn paused_holder(&Played { trace, is_intact: is_fenced, .. }: &Played<'_>) -> Option<Code> {
-    let (read, commit) = (first(trace, StepKind::Read)?, first(trace, StepKind::Committed)?);
+    let read = first(trace, StepKind::Read)?;
+    let commit = first(trace, StepKind::Committed)?;
     let locked = first(trace, StepKind::Locked)?;
     let mut code = Code::new(format!("Buyer {}, the holder that pauses", trace.order_id), trace, is_fenced);
-    code.comment(locked, "   -- take the lease; each has a higher token")
-        .result(format!("token {}", locked.token?));
+    code.comment(locked, "   -- take the lease; each has a higher token");
+    code.result(format!("token {}", locked.token?));
     code.sql(read, if is_fenced { RAISE_FENCE } else { READ })?;
     code.result(format!("read {}", read.stock?.amount));
-    code.comment(read, IF_FENCED_OUT).comment(read, IF_SOLD_OUT);
+    code.comment(read, IF_FENCED_OUT);
+    code.comment(read, IF_SOLD_OUT);
     code.comment(first(trace, StepKind::Paused)?, "   -- a long pause; the lease expires");
     if is_fenced {
         let refused = first(trace, StepKind::Conflict)?;
-        code.sql(refused, &["   begin"])?.sql(refused, FENCED_WRITE)?;
+        code.sql(refused, &["   begin"])?;
+        code.sql(refused, FENCED_WRITE)?;
         code.result(format!("0 rows: the row has token {}", refused.fence?));
         code.comment(first(trace, StepKind::Retry)?, IF_CONFLICT);
     } else {
-        write(code.sql(commit, &["   begin"])?, commit)?;
+        code.sql(commit, &["   begin"])?;
+        write(&mut code, commit)?;
     }
     commit_order(&mut code, commit)?;
     if is_fenced {
@@ -143,7 +163,8 @@ pub(crate) fn paused_holder(&Played { trace, is_intact: is_fenced, .. }: &Played
 /// The order at the end of the longest queue.
 pub(crate) fn queued_order(&Played { verdict, traces, .. }: &Played<'_>) -> Option<Code> {
     let trace = traces.iter().max_by_key(|trace| first(trace, StepKind::Queued)?.ahead)?;
-    let (queued, product) = (first(trace, StepKind::Queued)?, trace.steps.first()?.product.as_deref()?);
+    let queued = first(trace, StepKind::Queued)?;
+    let product = trace.steps.first()?.product.as_deref()?;
     let writer = queued.writer? + 1;
     let mut code = Code::new(format!("Order {}, the last in its queue", trace.order_id), trace, false);
     code.comment(queued, &format!("   -- the hash of '{product}' picks writer {writer}"));
@@ -162,24 +183,29 @@ pub(crate) fn retried_request(played: &Played<'_>) -> Option<Code> {
     ];
     const LOOK_UP: &[&str] = &["+> select r.order_id, r.request, … from requests r …", "+>   where r.id = ?"];
     const ORDER: &[&str] = &[" > insert into orders …"];
-    let (request, retry, has_key) = (played.trace, played.traces.get(1)?, played.is_intact);
+    let request = played.trace;
+    let retry = played.traces.get(1)?;
+    let has_key = played.is_intact;
     let placed = first(request, StepKind::Committed)?;
     let mut code = Code::new("The order service, on the request and its retry", request, has_key);
     code.comment(placed, "+  -- make the order's id first; the key's row needs it");
-    code.sql(placed, &["   begin"])?.sql(placed, CLAIM_KEY)?;
+    code.sql(placed, &["   begin"])?;
+    code.sql(placed, CLAIM_KEY)?;
     code.comment(placed, "+> -- if 0 rows: roll back, and go to “key is known”");
     code.sql(placed, ORDER)?.result(format!("order {}", request.order_id));
     code.sql(placed, &["   commit"])?;
     code.comment(first(request, StepKind::ResponseLost)?, "   -- no response, so the customer retries");
     if let Some(replayed) = first(retry, StepKind::Replayed) {
-        code.comment(replayed, "+  -- if the key is known:").sql(replayed, LOOK_UP)?;
+        code.comment(replayed, "+  -- if the key is known:");
+        code.sql(replayed, LOOK_UP)?;
         code.comment(replayed, "+  -- if the stored request differs: refuse this one");
         code.comment(replayed, "+  -- else: return that order");
         code.result(format!("the retry gets order {}", replayed.other_order?));
         code.caveat("A key belongs to one customer. Prefix it with the customer's id, or one customer can get another's order.");
     } else {
         let again = first(retry, StepKind::Committed)?;
-        code.sql(again, &["   begin"])?.sql(again, ORDER)?;
+        code.sql(again, &["   begin"])?;
+        code.sql(again, ORDER)?;
         code.wrong(format!("order {}, for the same request", retry.order_id));
         code.sql(again, &["   commit"])?;
     }
