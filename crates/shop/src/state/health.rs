@@ -26,6 +26,7 @@ struct FailedWrite {
     has_later_commit: bool,
 }
 
+/// What is down in one shop.
 pub(crate) struct Health {
     down: Mutex<Down>,
     /// `None` while the disk has room. It is locked before `down`.
@@ -65,7 +66,9 @@ impl Health {
     pub(crate) fn set_cut(&self, link: Link, is_cut: bool) {
         let mut down = self.down.lock();
         down.cut.retain(|other| *other != link);
-        down.cut.extend(is_cut.then_some(link));
+        if is_cut {
+            down.cut.push(link);
+        }
         if link == Link::Broker {
             self.is_cut_random.store(false, Ordering::Relaxed);
         }
@@ -105,9 +108,13 @@ impl Health {
         let change = match error {
             Some(error) => {
                 let text = format!("The {shown} is down: {error}");
-                down.unreachable.insert(engine.to_owned(), error).is_none().then_some(text)
+                let was_up = down.unreachable.insert(engine.to_owned(), error).is_none();
+                if was_up { Some(text) } else { None }
             }
-            None => down.unreachable.remove(engine).map(|_| format!("The {shown} is back.")),
+            None => {
+                let was_down = down.unreachable.remove(engine).is_some();
+                if was_down { Some(format!("The {shown} is back.")) } else { None }
+            }
         };
         drop(down);
         if let Some(text) = change {
@@ -153,10 +160,9 @@ impl Health {
     /// Stops showing the disk as full once writes succeed again.
     pub(crate) fn review_disk(&self) {
         let mut failed_write = self.failed_write.lock();
-        if failed_write
-            .take_if(|failed| failed.has_later_commit && failed.at.elapsed() >= DISK_FULL_FOR)
-            .is_some()
-        {
+        let Some(failed) = failed_write.as_ref() else { return };
+        if failed.has_later_commit && failed.at.elapsed() >= DISK_FULL_FOR {
+            *failed_write = None;
             self.forget(DISK);
             self.feed.notice(NoticeKind::Fault, DISK, "The disk has room again.".into());
         }
@@ -186,15 +192,17 @@ impl Health {
     pub(crate) async fn stop_carrier(&self, length: Duration) {
         self.count_carrier_outage(1);
         tokio::time::sleep(length).await;
-        if !self.count_carrier_outage(-1) {
+        let is_still_down = self.count_carrier_outage(-1);
+        if !is_still_down {
             self.feed.notice(NoticeKind::Fault, CARRIER, "The carrier takes shipments again.".into());
         }
     }
 
-    /// Returns whether the carrier is down afterwards.
+    /// Counts an outage that begins or ends, since several may overlap. Returns whether the carrier is down afterwards.
     fn count_carrier_outage(&self, change: i64) -> bool {
         let mut down = self.down.lock();
-        down.carrier = self.carrier_outages.fetch_add(change, Ordering::Relaxed) + change > 0;
+        let outages = self.carrier_outages.fetch_add(change, Ordering::Relaxed) + change;
+        down.carrier = outages > 0;
         down.carrier
     }
 

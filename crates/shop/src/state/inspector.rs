@@ -51,12 +51,15 @@ impl Inspector {
             }
             Ok((records, session))
         };
-        let silent = || Err(BackendError::Lost(format!("no answer within {} s", ANSWER_WAIT_MAX.as_secs())));
-        let (records, session) = timeout(ANSWER_WAIT_MAX, asked).await.unwrap_or_else(|_| silent())?;
+        let Ok(answer) = timeout(ANSWER_WAIT_MAX, asked).await else {
+            return Err(BackendError::Lost(format!("no answer within {} s", ANSWER_WAIT_MAX.as_secs())));
+        };
+        let (records, session) = answer?;
         *kept = Some(session);
         Ok(records)
     }
 
+    /// Runs a statement on the connection that was kept, or on a new one if that is gone. Returns the connection too.
     async fn run_first(
         &self,
         kept: Option<Box<dyn Session>>,
@@ -87,7 +90,9 @@ impl Inspector {
     }
 
     pub(crate) fn restore_link(&self) {
-        self.run_database.cable().iter().for_each(|cable| cable.lift());
+        if let Some(cable) = self.run_database.cable() {
+            cable.lift();
+        }
     }
 
     /// Closes this connection, and ends those that the shop's actors have left behind.

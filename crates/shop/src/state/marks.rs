@@ -63,7 +63,7 @@ impl Mark {
     }
 
     /// The journal entry for this mark.
-    pub(crate) fn draft(self) -> Draft {
+    pub(super) fn draft(self) -> Draft {
         let mut draft = Draft::of_run(0, Event::Note { text: self.sentence() });
         draft.raw.insert(RAW_KEY.into(), serde_json::to_string(&self).unwrap_or_default());
         draft

@@ -81,8 +81,11 @@ impl Products {
 
     /// Shows who has bought a ticket, unless its sale has ended.
     pub(crate) fn list_holders(&self, ticket: &str, sold: u64, holders: Vec<String>) {
-        if let Some(sale) = self.sale.lock().as_mut().filter(|sale| sale.product == ticket) {
-            (sale.sold, sale.holders) = (sold, holders);
+        if let Some(sale) = self.sale.lock().as_mut()
+            && sale.product == ticket
+        {
+            sale.sold = sold;
+            sale.holders = holders;
         }
     }
 
@@ -107,7 +110,7 @@ impl Products {
 
     /// The first free name of the form `stem-N`.
     pub(crate) fn next_name(&self, stem: &str, from: usize) -> String {
-        let names = (from..=PRODUCTS_MAX).map(|number| format!("{stem}-{number}"));
-        names.into_iter().find(|name| self.get(name).is_none()).unwrap_or_default()
+        let mut names = (from..=PRODUCTS_MAX).map(|number| format!("{stem}-{number}"));
+        names.find(|name| self.get(name).is_none()).unwrap_or_default()
     }
 }

@@ -72,6 +72,7 @@ impl OrderFindings {
 /// One order's progress through the service and the broker.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Order {
+    /// The fault that is aimed at the order, until it strikes.
     aim: Option<TargetedFault>,
     /// Whether a random fault is aimed at the order, or has struck it.
     has_random_fault: bool,
@@ -134,8 +135,10 @@ impl Order {
 
     /// Whether its rows show an anomaly of this kind. A duplicate order shows only beside the order that it repeats.
     pub(crate) fn shows(&self, kind: AnomalyKind) -> bool {
-        (self.is_duplicate || self.has_duplicate) && kind == AnomalyKind::DuplicateOrders
-            || self.found.open_counts().iter().any(|(own, count)| *own == kind && *count > 0)
+        if kind == AnomalyKind::DuplicateOrders {
+            return self.is_duplicate || self.has_duplicate;
+        }
+        self.found.open_counts().iter().any(|(own, count)| *own == kind && *count > 0)
     }
 
     /// The anomaly that its rows in a table are part of.
@@ -153,10 +156,17 @@ impl Order {
         }
     }
 
+    /// Whether the service is done with the order, and neither the broker nor a consumer has a message of it.
     fn is_at_rest(&self) -> bool {
         self.is_done && self.stored == [0; STATUSES.len()] && self.open == 0 && self.in_doubt == 0
     }
 
+    /// Whether the service, the relay or a consumer still has work to do on the order.
+    fn is_in_flight(&self) -> bool {
+        !self.is_at_rest() || self.awaits_relay()
+    }
+
+    /// Whether an event of the order is in the outbox, and has not reached the broker.
     fn awaits_relay(&self) -> bool {
         self.queued_ms.iter().zip(self.reached).any(|(queued, reached)| queued.is_some() && !reached)
     }
@@ -168,20 +178,22 @@ impl Order {
     }
 }
 
+/// The place of a version in an order's arrays. Versions count from 1, so version 0 is out of range.
 fn index(version: u64) -> usize {
     usize::try_from(version).unwrap_or(0).wrapping_sub(1)
 }
 
 /// The orders that are not yet pruned, and the work in flight.
 #[derive(Debug, Default)]
-pub(crate) struct Progress(Mutex<State>);
+pub(crate) struct Progress(Mutex<ProgressState>);
 
 #[derive(Debug, Default)]
-struct State {
+struct ProgressState {
     last_id: u64,
     orders: BTreeMap<u64, Order>,
     /// Orders whose first transaction has not ended.
     placing: BTreeSet<u64>,
+    /// Orders that the audit has not judged since their last change.
     unsettled: BTreeSet<u64>,
     /// Orders whose last version is not yet written.
     unfinished: usize,
@@ -201,7 +213,7 @@ impl Drop for Work {
 }
 
 impl Progress {
-    fn change<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
+    fn change<T>(&self, change: impl FnOnce(&mut ProgressState) -> T) -> T {
         let mut state = self.0.lock();
         state.revision += 1;
         change(&mut state)
@@ -237,8 +249,9 @@ impl Progress {
 
     /// Removes the random faults that have not struck yet.
     pub(crate) fn withdraw_random_faults(&self) {
-        for order in self.0.lock().orders.values_mut().filter(|order| order.has_random_fault) {
-            if order.aim.take().is_some() {
+        for order in self.0.lock().orders.values_mut() {
+            if order.has_random_fault && order.aim.is_some() {
+                order.aim = None;
                 order.has_random_fault = false;
             }
         }
@@ -252,12 +265,13 @@ impl Progress {
     pub(crate) fn begin_where(&self, aim: Option<TargetedFault>, is_usable: impl Fn(u64) -> bool) -> u64 {
         self.change(|state| {
             let next = state.last_id + 1;
-            state.last_id = (next..next + SKIPPED_IDS_MAX).find(|id| is_usable(*id)).unwrap_or(next);
-            state.orders.insert(state.last_id, Order { aim, ..Order::default() });
-            state.placing.insert(state.last_id);
-            state.unsettled.insert(state.last_id);
+            let id = (next..next + SKIPPED_IDS_MAX).find(|id| is_usable(*id)).unwrap_or(next);
+            state.last_id = id;
+            state.orders.insert(id, Order { aim, ..Order::default() });
+            state.placing.insert(id);
+            state.unsettled.insert(id);
             state.unfinished += 1;
-            state.last_id
+            id
         })
     }
 
@@ -289,7 +303,10 @@ impl Progress {
     }
 
     pub(crate) fn queued_ms(&self, id: u64, version: u64) -> Option<u64> {
-        (*self.0.lock().orders.get(&id)?.queued_ms.get(index(version))?).map(u64::from)
+        let state = self.0.lock();
+        let order = state.orders.get(&id)?;
+        let queued_ms = order.queued_ms.get(index(version))?;
+        queued_ms.map(u64::from)
     }
 
     /// The broker has one message with this event more, or one less. A broker that has lost an ack delivers a message
@@ -316,7 +333,9 @@ impl Progress {
     pub(crate) fn closed(&self, id: u64, handled: Option<u64>) {
         self.change_order(id, |order| {
             order.open = order.open.saturating_sub(1);
-            order.handled = order.handled.max(handled.and_then(|it| it.try_into().ok()).unwrap_or(0));
+            if let Some(version) = handled {
+                order.handled = order.handled.max(u8::try_from(version).unwrap_or(0));
+            }
         });
     }
 
@@ -336,9 +355,10 @@ impl Progress {
     /// The inbox has taken the id of the order's last event. It does so twice only if it has forgotten the id.
     pub(crate) fn note_remembered(&self, id: u64, keeps_s: u64) {
         self.change_order(id, |order| {
-            if std::mem::replace(&mut order.is_remembered, true) && keeps_s > 0 {
+            if order.is_remembered && keeps_s > 0 {
                 order.forgotten_after_s = u16::try_from(keeps_s).ok();
             }
+            order.is_remembered = true;
         });
     }
 
@@ -381,13 +401,16 @@ impl Progress {
         self.0.lock().orders.get(&id).is_some_and(|order| order.parked > 0)
     }
 
+    /// The order's highest version that a consumer has committed and acknowledged, or 0.
     pub(crate) fn handled(&self, id: u64) -> u64 {
         self.0.lock().orders.get(&id).map_or(0, |order| order.handled.into())
     }
 
     /// Whether this fault is aimed at the order. It is then removed, so it happens once.
     pub(crate) fn take_fault(&self, id: u64, aim: TargetedFault) -> bool {
-        self.0.lock().orders.get_mut(&id).is_some_and(|order| order.aim.take_if(|it| *it == aim).is_some())
+        let mut state = self.0.lock();
+        let Some(order) = state.orders.get_mut(&id) else { return false };
+        order.aim.take_if(|aimed| *aimed == aim).is_some()
     }
 
     /// Notes that an order repeats the request key of an earlier one.
@@ -438,19 +461,20 @@ impl Progress {
     /// The orders on which the service, the relay or a consumer still has work to do.
     pub(crate) fn in_flight(&self) -> Vec<u64> {
         let state = self.0.lock();
-        let is_busy = |id: &u64| state.orders.get(id).is_some_and(|it| !it.is_at_rest() || it.awaits_relay());
+        let is_busy = |id: &u64| state.orders.get(id).is_some_and(Order::is_in_flight);
         state.unsettled.iter().copied().filter(is_busy).collect()
     }
 
-    /// The same for one order.
+    /// Whether the service, the relay or a consumer still has work to do on this order.
     pub(crate) fn is_in_flight(&self, id: u64) -> bool {
-        self.0.lock().orders.get(&id).is_some_and(|it| !it.is_at_rest() || it.awaits_relay())
+        self.0.lock().orders.get(&id).is_some_and(Order::is_in_flight)
     }
 
     /// Whether the audit has found more shipments of an order than when it was `seen`.
     pub(crate) fn has_more_shipments(&self, id: u64, seen: &Order) -> bool {
         let state = self.0.lock();
-        state.orders.get(&id).is_some_and(|it| it.found.surplus_shipments > seen.found.surplus_shipments)
+        let Some(order) = state.orders.get(&id) else { return false };
+        order.found.surplus_shipments > seen.found.surplus_shipments
     }
 
     pub(crate) fn last_id(&self) -> u64 {
@@ -482,47 +506,56 @@ impl Progress {
     pub(crate) fn settling(&self, has_backlog: bool, limit: usize) -> Vec<(u64, Order)> {
         let state = self.0.lock();
         let orders = state.unsettled.iter().filter_map(|id| Some((*id, *state.orders.get(id)?)));
-        let waits = |order: &Order| order.parked > 0 || has_backlog && order.awaits_relay();
+        let waits = |order: &Order| order.parked > 0 || (has_backlog && order.awaits_relay());
         orders.filter(|(_, order)| order.is_at_rest() && !waits(order)).take(limit).collect()
     }
 
     /// Stores what the audit found; false if the order has changed since `seen`.
     pub(crate) fn settle(&self, id: u64, seen: &Order, found: OrderFindings) -> bool {
         let mut state = self.0.lock();
-        let Some(order) = state.orders.get_mut(&id).filter(|order| order.changes == seen.changes) else {
+        let Some(order) = state.orders.get_mut(&id) else { return false };
+        if order.changes != seen.changes {
             return false;
-        };
+        }
         order.found = found;
         // A random fault whose event was lost must not strike the repair that publishes the event again.
-        order.aim = order.aim.filter(|_| !order.has_random_fault);
+        if order.has_random_fault {
+            order.aim = None;
+        }
         state.unsettled.remove(&id)
     }
 
     /// Whether nothing has changed since `revision`, and only parked orders are unsettled.
     pub(crate) fn is_quiet_since(&self, revision: u64) -> bool {
         let state = self.0.lock();
-        let is_parked = |id: &u64| state.orders.get(id).is_some_and(|it| it.is_at_rest() && it.parked > 0);
+        let is_parked =
+            |id: &u64| state.orders.get(id).is_some_and(|order| order.is_at_rest() && order.parked > 0);
         state.revision == revision && state.work == 0 && state.unsettled.iter().all(is_parked)
     }
 
     /// The oldest unbroken range of settled orders beyond the newest `kept`: at most `limit`, none above `up_to`.
     pub(crate) fn surplus(&self, kept: usize, up_to: u64, limit: usize) -> Option<RangeInclusive<u64>> {
         let state = self.0.lock();
-        let surplus = (state.orders.len() - state.unsettled.len()).saturating_sub(kept);
+        let settled = state.orders.len() - state.unsettled.len();
+        let surplus = settled.saturating_sub(kept);
         let ids = state.orders.range(..=up_to).map(|(id, _)| *id);
         let is_settled = |id: &u64| !state.unsettled.contains(id);
         let mut run = ids.skip_while(|id| !is_settled(id)).take_while(is_settled).take(surplus.min(limit));
         let first = run.next()?;
-        Some(first..=run.last().unwrap_or(first))
+        let last = run.last().unwrap_or(first);
+        Some(first..=last)
     }
 
     /// Forgets orders whose rows are gone, and returns them.
     pub(crate) fn forget(&self, ids: RangeInclusive<u64>) -> Vec<Order> {
         let mut state = self.0.lock();
-        let forget = |id| {
+        let mut forgotten = Vec::new();
+        for id in ids {
             state.unsettled.remove(&id);
-            state.orders.remove(&id)
-        };
-        ids.filter_map(forget).collect()
+            if let Some(order) = state.orders.remove(&id) {
+                forgotten.push(order);
+            }
+        }
+        forgotten
     }
 }

@@ -18,6 +18,7 @@ const ANSWER_WAIT_MAX: Duration = Duration::from_secs(25);
 /// Takes the number of the race's result back to a caller.
 pub(crate) type Reply = oneshot::Sender<Result<u64, ShopError>>;
 
+/// What a caller asks of the task that runs the race.
 pub(crate) enum Command {
     Step { buyer: u64 },
     Release,
@@ -41,6 +42,7 @@ impl Races {
         self.report.borrow().as_ref().is_some_and(|race| race.is_running() && race.pauses_traffic)
     }
 
+    /// Removes the report of a race that has ended.
     pub(crate) fn forget_ended(&self) {
         self.report.send_if_modified(|report| report.take_if(|race| !race.is_running()).is_some());
     }
@@ -48,8 +50,11 @@ impl Races {
     /// Refuses work that would wait for as long as a buyer locks all of SQLite.
     pub(crate) fn check_unlocked(&self) -> Result<(), ShopError> {
         let report = self.report.borrow();
-        let locking = report.iter().filter(|race| race.pauses_traffic);
-        match locking.flat_map(|race| &race.buyers).find(|buyer| buyer.next == Some(BuyerStep::Write)) {
+        let Some(race) = report.as_ref() else { return Ok(()) };
+        if !race.pauses_traffic {
+            return Ok(());
+        }
+        match race.buyers.iter().find(|buyer| buyer.next == Some(BuyerStep::Write)) {
             Some(holder) => Err(ShopError::NotNow(format!(
                 "Buyer {} holds SQLite's lock on the whole database; step or release it first.",
                 holder.buyer
@@ -60,11 +65,14 @@ impl Races {
 
     /// Whether an order for this product would change the row of the race, or queue behind its buyers.
     pub(crate) fn reserves(&self, product: &str) -> bool {
-        self.report.borrow().iter().filter(|race| race.is_running()).any(|race| {
-            let shares_writer =
-                race.stock == Stock::SingleWriter && writer_of(product) == writer_of(&race.product);
-            shares_writer || race.product == product
-        })
+        let report = self.report.borrow();
+        let Some(race) = report.as_ref() else { return false };
+        if !race.is_running() {
+            return false;
+        }
+        let shares_writer =
+            race.stock == Stock::SingleWriter && writer_of(product) == writer_of(&race.product);
+        shares_writer || race.product == product
     }
 
     /// Refuses an order that would disturb the race, or wait for it.
@@ -89,14 +97,17 @@ impl Races {
         }
     }
 
+    /// Has one buyer take a step, and returns the number of the race's result.
     pub(crate) async fn step(&self, buyer: u64) -> Result<u64, ShopError> {
         validation::within("buyer", Some(buyer), 1..=2)?;
-        self.ask(Command::Step { buyer }).await.unwrap_or_else(|| {
-            let ending =
-                self.report().map(|race| race.interruption.unwrap_or_else(|| "Both buyers are done.".into()));
-            let reason = ending.unwrap_or_else(|| "No writes are held.".into());
-            Err(ShopError::NotNow(format!("{reason} Start a race with hold-writes.")))
-        })
+        if let Some(answer) = self.ask(Command::Step { buyer }).await {
+            return answer;
+        }
+        let reason = match self.report() {
+            Some(race) => race.interruption.unwrap_or_else(|| "Both buyers are done.".into()),
+            None => "No writes are held.".into(),
+        };
+        Err(ShopError::NotNow(format!("{reason} Start a race with hold-writes.")))
     }
 
     /// Lets both buyers finish, and returns the number of their race if one was running.

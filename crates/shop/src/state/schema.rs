@@ -2,7 +2,7 @@
 
 use lab_runner::backends::store::{Custom, Layout, StatementResult, Table};
 use lab_runner::context::{INBOX_TABLE, LEASE_TABLE, OUTBOX_TABLE, fields};
-use model::journal::event::{Counter, Effect, Event, Message, Record, RowRef, Sql, Text, Value};
+use model::journal::event::{Counter, Effect, Event, Fields, Message, Record, RowRef, Sql, Text, Value};
 use model::shop::{BUFFER, COMPENSATIONS};
 use model::spec::names::{INBOX, ORDERS, OUTBOX, PARKED, SHIPMENTS, STOCK, VIEW, WAITS};
 use smol_str::format_smolstr;
@@ -13,7 +13,7 @@ pub(crate) const PLACED: &str = "placed";
 pub(crate) const PAID: &str = "paid";
 pub(crate) const SHIPPED: &str = "shipped";
 /// An order's status at each of its versions.
-pub(crate) const STATUSES: [&str; 3] = [PLACED, PAID, SHIPPED];
+pub(super) const STATUSES: [&str; 3] = [PLACED, PAID, SHIPPED];
 /// The status of an order whose payment was declined. It takes the place of "paid", and no version follows.
 pub(crate) const CANCELLED: &str = "cancelled";
 /// The version whose event creates the shipment.
@@ -51,10 +51,11 @@ pub(crate) fn drop_all() -> impl Iterator<Item = String> {
 
 /// Creates the rest of the schema, after [`layout`].
 pub(crate) fn create(is_postgres: bool) -> Vec<String> {
-    let (number, serial) = if is_postgres {
-        ("bigint", "bigint generated always as identity primary key")
+    let number = if is_postgres { "bigint" } else { "integer" };
+    let serial = if is_postgres {
+        "bigint generated always as identity primary key"
     } else {
-        ("integer", "integer primary key autoincrement")
+        "integer primary key autoincrement"
     };
     let mut statements = vec![
         format!(
@@ -173,11 +174,10 @@ pub(crate) fn counter(answer: &StatementResult) -> Option<Counter> {
 
 /// The event for a write inside a transaction: `effect` if it returned a row, and unchanged if not.
 pub(crate) fn stored(row: RowRef, effect: Effect, answer: &StatementResult) -> Event {
-    let (effect, now) = match answer.records.first() {
-        Some(record) => (effect, record.fields.clone()),
-        None => (Effect::Unchanged, model::journal::event::Fields::new()),
-    };
-    Event::Stored { row, effect, now, committed: false }
+    match answer.records.first() {
+        Some(record) => Event::Stored { row, effect, now: record.fields.clone(), committed: false },
+        None => Event::Stored { row, effect: Effect::Unchanged, now: Fields::new(), committed: false },
+    }
 }
 
 /// The event for a read of one row.

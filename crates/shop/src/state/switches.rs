@@ -16,10 +16,11 @@ use crate::state::error::ShopError;
 /// sit out the longest payment check in turn.
 const SWITCH_WAIT_MAX: Duration = Duration::from_secs(20);
 
+/// The settings of one shop, which outlast a reset.
 pub(crate) struct Switches {
-    settings: Mutex<(Protections, Traffic)>,
+    positions: Mutex<Positions>,
     throttle: Mutex<Option<Throttle>>,
-    /// Wakes the generator of the background orders.
+    /// Wakes the loop in which the background customers arrive.
     rate_changed: Notify,
     /// Wakes the actors whose waits depend on the settings.
     changed: watch::Sender<()>,
@@ -31,7 +32,15 @@ pub(crate) struct Switches {
     is_service_awaited: watch::Sender<bool>,
 }
 
-/// The protections of one operation. Those of its stage cannot be switched while it exists.
+/// How the switches stand. Both parts share one lock, so that an operation never sees half of a switch.
+#[derive(Clone, Copy)]
+struct Positions {
+    protections: Protections,
+    traffic: Traffic,
+}
+
+/// The protections of one operation. While this value exists, those of the operation's stage cannot be switched. The
+/// two stages are the order service and the consumers.
 pub(crate) struct Pinned {
     pub protections: Protections,
     pub replicas: u64,
@@ -41,7 +50,7 @@ pub(crate) struct Pinned {
 impl Switches {
     pub(crate) fn new(protections: Protections, traffic: Traffic) -> Self {
         Self {
-            settings: Mutex::new((protections, traffic)),
+            positions: Mutex::new(Positions { protections, traffic }),
             throttle: Mutex::default(),
             rate_changed: Notify::new(),
             changed: watch::Sender::new(()),
@@ -52,24 +61,27 @@ impl Switches {
     }
 
     pub(crate) fn protections(&self) -> Protections {
-        self.settings.lock().0
+        self.positions.lock().protections
     }
 
     pub(crate) fn traffic(&self) -> Traffic {
-        self.settings.lock().1
+        self.positions.lock().traffic
     }
 
     /// The server's limit on the background traffic, if that applies to the current settings.
     pub(crate) fn throttle(&self) -> Option<Throttle> {
         let traffic = self.traffic();
-        self.throttle.lock().filter(|throttle| match throttle {
+        let throttle = (*self.throttle.lock())?;
+        let applies = match throttle {
             Throttle::Unwatched | Throttle::Comparing => traffic.orders_per_s > 0,
             _ => traffic.automatic,
-        })
+        };
+        if applies { Some(throttle) } else { None }
     }
 
     pub(crate) fn set_throttle(&self, throttle: Option<Throttle>) {
-        if std::mem::replace(&mut *self.throttle.lock(), throttle) != throttle {
+        let previous = std::mem::replace(&mut *self.throttle.lock(), throttle);
+        if previous != throttle {
             self.rate_changed.notify_one();
         }
     }
@@ -101,7 +113,7 @@ impl Switches {
 
     /// Replaces the settings in a reset, when no operation is in flight.
     pub(crate) fn replace(&self, protections: Protections, traffic: Traffic) {
-        *self.settings.lock() = (protections, traffic);
+        *self.positions.lock() = Positions { protections, traffic };
     }
 
     pub(crate) async fn pin_service(&self) -> Pinned {
@@ -119,7 +131,7 @@ impl Switches {
 
     async fn pin(&self, stage: &Arc<RwLock<()>>) -> Pinned {
         let stage = stage.clone().read_owned().await;
-        let (protections, traffic) = *self.settings.lock();
+        let Positions { protections, traffic } = *self.positions.lock();
         Pinned { protections, replicas: traffic.replicas, _stage: stage }
     }
 
@@ -131,15 +143,14 @@ impl Switches {
         topic: &dyn Topic,
     ) -> Result<Vec<Protection>, ShopError> {
         let old = self.protections();
-        let changed: Vec<_> =
-            Protection::ALL.iter().copied().filter(|it| old.value(*it) != new.value(*it)).collect();
-        let is_of_service =
-            |it: &Protection| matches!(it, Protection::Stock | Protection::Requests | Protection::Publishing);
+        let differs = |protection: &Protection| old.value(*protection) != new.value(*protection);
+        let changed: Vec<_> = Protection::ALL.iter().copied().filter(differs).collect();
         let stops_service = changed.iter().any(is_of_service) || traffic.replicas != self.traffic().replicas;
+        let stops_consumers = !changed.iter().all(is_of_service);
+
         let drained = async {
             let service = if stops_service { Some(self.service.write().await) } else { None };
-            let consumers =
-                if changed.iter().all(is_of_service) { None } else { Some(self.consumers.write().await) };
+            let consumers = if stops_consumers { Some(self.consumers.write().await) } else { None };
             (service, consumers)
         };
         self.is_service_awaited.send_replace(stops_service);
@@ -152,15 +163,21 @@ impl Switches {
                 SWITCH_WAIT_MAX.as_secs()
             ))
         })?;
+
         if old.routing != new.routing {
             let shared = topic.share(new.routing == Routing::SharedQueue).await;
             shared.map_err(|error| ShopError::Unavailable(error.into_sentence()))?;
         }
-        *self.settings.lock() = (new, traffic);
+        *self.positions.lock() = Positions { protections: new, traffic };
         self.rate_changed.notify_one();
         self.changed.send_replace(());
         Ok(changed)
     }
+}
+
+/// Whether a protection acts in the order service. All others concern the consumers.
+fn is_of_service(protection: &Protection) -> bool {
+    matches!(protection, Protection::Stock | Protection::Requests | Protection::Publishing)
 }
 
 /// The sentence that announces a switch.

@@ -35,8 +35,8 @@ impl Tempo {
 
     /// Whether the shop only has light background traffic, for which no caller waits.
     pub(crate) fn is_relaxed(&self) -> bool {
-        (1..=Traffic::DEFAULT.orders_per_s).contains(&self.switches.traffic().orders_per_s)
-            && Instant::now() >= *self.hurried_until.lock()
+        let is_light = (1..=Traffic::DEFAULT.orders_per_s).contains(&self.switches.traffic().orders_per_s);
+        is_light && Instant::now() >= *self.hurried_until.lock()
     }
 
     pub(crate) fn sample_every(&self) -> Duration {

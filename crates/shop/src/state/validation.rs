@@ -21,7 +21,7 @@ pub(crate) fn settings(settings: &Settings) -> Result<(), ShopError> {
     one_of("engine.locks", &settings.engine.locks, &[LEASE_TABLE, RAFT, ZOOKEEPER])
 }
 
-/// Refuses every setting of the traffic and every engine that a preview, which has this traffic, would not get.
+/// Refuses the settings that a preview would ignore. A preview always has the default engines, and the traffic `own`.
 pub(crate) fn preview(settings: &Settings, own: Traffic) -> Result<(), ShopError> {
     let asked = own.with(settings.traffic);
     let engines = Engines::default();
@@ -43,10 +43,11 @@ pub(crate) fn preview(settings: &Settings, own: Traffic) -> Result<(), ShopError
 }
 
 pub(crate) fn traffic(traffic: TrafficPatch) -> Result<(), ShopError> {
-    let check = |setting: &Setting| {
-        within(&format!("traffic.{}", setting.name()), traffic.number(*setting), setting.range())
-    };
-    Setting::ALL.iter().try_for_each(check)
+    for setting in Setting::ALL.iter() {
+        let field = format!("traffic.{}", setting.name());
+        within(&field, traffic.number(*setting), setting.range())?;
+    }
+    Ok(())
 }
 
 pub(crate) fn order(request: &OrderRequest, key: Option<&str>) -> Result<(), ShopError> {
@@ -72,16 +73,20 @@ pub(crate) fn order(request: &OrderRequest, key: Option<&str>) -> Result<(), Sho
 
 /// The scene and the side that a request names.
 pub(crate) fn scene(request: &SceneRequest) -> Result<(&'static SceneSpec, usize), ShopError> {
-    let scene = SceneSpec::named(&request.scene).ok_or_else(|| {
-        let (given, names) = (echo(&request.scene), SceneSpec::all().map(|scene| scene.name));
-        let likeness = |name: &str| strsim::sorensen_dice(&given.to_lowercase(), name);
-        let nearest = names.clone().max_by(|a, b| likeness(a).total_cmp(&likeness(b))).unwrap_or_default();
-        let all = names.collect::<Vec<_>>().join(", ");
-        invalid("scene", format!("scene is {given}; the nearest name is {nearest}. The scenes are {all}."))
-    })?;
+    let scene = SceneSpec::named(&request.scene).ok_or_else(|| unknown_scene(&request.scene))?;
     let side = request.side.unwrap_or(scene.first_side());
     within("side", Some(side as u64), 0..=scene.sides.len() as u64 - 1)?;
     Ok((scene, side))
+}
+
+/// The error for a name that no scene has. It suggests the most similar name.
+fn unknown_scene(name: &str) -> ShopError {
+    let given = echo(name);
+    let names = SceneSpec::all().map(|scene| scene.name);
+    let likeness = |name: &str| strsim::sorensen_dice(&given.to_lowercase(), name);
+    let nearest = names.clone().max_by(|a, b| likeness(a).total_cmp(&likeness(b))).unwrap_or_default();
+    let all = names.collect::<Vec<_>>().join(", ");
+    invalid("scene", format!("scene is {given}; the nearest name is {nearest}. The scenes are {all}."))
 }
 
 /// A caller's text, shortened and quoted for an error.
@@ -93,8 +98,12 @@ pub(crate) fn invalid(field: &str, message: String) -> ShopError {
     ShopError::Invalid(FieldError { field: field.into(), message })
 }
 
+/// Refuses a number outside its range. A number that the caller has left out passes.
 pub(crate) fn within(field: &str, value: Option<u64>, range: RangeInclusive<u64>) -> Result<(), ShopError> {
-    let Some(value) = value.filter(|value| !range.contains(value)) else { return Ok(()) };
+    let Some(value) = value else { return Ok(()) };
+    if range.contains(&value) {
+        return Ok(());
+    }
     let (min, max) = range.into_inner();
     Err(invalid(field, format!("{field} is {value}; it must be a whole number from {min} to {max}.")))
 }
