@@ -17,15 +17,16 @@ pub(crate) const RECONNECT_EVERY: Duration = Duration::from_millis(200);
 /// How often the relay and the consumers poll while all orders have settled. A new event wakes them at once.
 pub(crate) const IDLE_POLL_EVERY: Duration = Duration::from_secs(1);
 
-/// Contexts that requests borrow, first come first served.
+/// The order service's connections. Requests borrow them, first come first served.
 pub(crate) struct Pool {
     idle: Arc<Mutex<Vec<ActorContext>>>,
+    /// Has one permit for each idle connection.
     free: Arc<Semaphore>,
     /// The queue of operations that have not started.
     entrance: tokio::sync::Mutex<()>,
 }
 
-/// A borrowed context; it returns to the pool when dropped.
+/// A borrowed connection, which returns to the pool when it is dropped.
 pub(crate) struct Worker {
     ctx: Option<ActorContext>,
     idle: Arc<Mutex<Vec<ActorContext>>>,
@@ -35,7 +36,7 @@ pub(crate) struct Worker {
 impl Pool {
     pub(crate) fn new(contexts: Vec<ActorContext>) -> Self {
         let free = Arc::new(Semaphore::new(contexts.len()));
-        Self { free, idle: Arc::new(Mutex::new(contexts)), entrance: ().into() }
+        Self { free, idle: Arc::new(Mutex::new(contexts)), entrance: tokio::sync::Mutex::new(()) }
     }
 
     /// Waits for a connection, and pins the protections for one operation on it.
@@ -54,7 +55,8 @@ impl Pool {
         }
     }
 
-    pub(crate) async fn borrow(&self) -> Worker {
+    /// Waits for a connection. An operation that is in progress calls this, and so skips the queue of new ones.
+    pub(super) async fn borrow(&self) -> Worker {
         let permit = self.free.clone().acquire_owned().await.ok();
         let ctx = self.idle.lock().pop();
         if ctx.is_none() {
@@ -86,12 +88,15 @@ impl DerefMut for Worker {
 
 impl Drop for Worker {
     fn drop(&mut self) {
-        self.idle.lock().extend(self.ctx.take());
+        if let Some(ctx) = self.ctx.take() {
+            self.idle.lock().push(ctx);
+        }
     }
 }
 
 /// Returns when the context has a working connection without an open transaction.
 pub(crate) async fn recover(ctx: &mut ActorContext, halt: &Halt) {
+    // If the database has only refused a statement, the connection still works, and a rollback is enough.
     if matches!(halt, Halt::Refused(_)) && ctx.rollback().await.is_ok() {
         return;
     }

@@ -46,7 +46,9 @@ pub(super) async fn buy(order: &mut Placement<'_>, locks: &StockLocks) -> Result
 ///
 /// A permit is awaited before the switches are pinned, so that a switch does not wait for the whole queue.
 pub(crate) struct Permit {
+    /// The protection that was on when the wait began.
     stock: Stock,
+    /// The number of replicas at that time, which has decided whose mutex this is.
     replicas: u64,
     _mutex: Option<OwnedMutexGuard<()>>,
     _writer: Option<single_writer::Place>,
@@ -64,15 +66,17 @@ pub(crate) struct StockLocks {
 impl StockLocks {
     pub(crate) fn new(shared: &Shared, has_lock_service: bool) -> Self {
         let Shared { switches, health, journal, .. } = shared.clone();
-        Self { writers: Default::default(), has_lock_service, switches, health, journal }
+        Self { writers: single_writer::Writers::default(), has_lock_service, switches, health, journal }
     }
 
     pub(crate) fn writers(&self) -> &single_writer::Writers {
         &self.writers
     }
 
-    /// Waits for the permit. The wait is recorded for `order`, if there is one.
-    pub(crate) async fn permit(&self, product: &Product, client: u64, order: Option<u64>) -> Permit {
+    /// Waits for a product's mutex, or for the turn at its writer. Under the other protections, it returns at once.
+    ///
+    /// `client` decides which replica's mutex is taken. The wait is recorded for `order`, if there is one.
+    pub(super) async fn permit(&self, product: &Product, client: u64, order: Option<u64>) -> Permit {
         let stock = self.switches.protections().stock;
         let replicas = self.switches.traffic().replicas;
         let mut permit = Permit { stock, replicas, _mutex: None, _writer: None };
@@ -88,14 +92,17 @@ impl StockLocks {
 }
 
 impl Permit {
-    /// False if the protection was switched during the wait.
-    pub(crate) fn is_valid(&self, pinned: &Pinned) -> bool {
-        self.stock == pinned.protections.stock
-            && (self.stock != Stock::Mutex || self.replicas == pinned.replicas)
+    /// Whether the permit fits the settings that are now pinned. It does not if they were switched during the wait.
+    pub(super) fn is_valid(&self, pinned: &Pinned) -> bool {
+        if self.stock != pinned.protections.stock {
+            return false;
+        }
+        // Each replica has its own mutex, so with another number of replicas this may be the wrong one.
+        self.stock != Stock::Mutex || self.replicas == pinned.replicas
     }
 }
 
 /// The replica of a client. Successive clients go to the replicas in turn.
-pub(crate) fn replica_of(client: u64, replicas: u64) -> u8 {
+pub(super) fn replica_of(client: u64, replicas: u64) -> u8 {
     u8::try_from(client % replicas).unwrap_or(0)
 }

@@ -1,7 +1,11 @@
 //! The buffer: an event that comes early waits in a table, with all its effects, until the versions before it are applied.
 //!
-//! Each consumer looks for due events after its commit and before its ack. Of two consumers that race, the later one
-//! therefore sees both commits, and a crash leads to a redelivery and another look.
+//! For example, "shipped" (version 3) arrives while the view is at version 1. It goes into the table `buffer`. The
+//! consumer that later applies "paid" (version 2) finds "shipped" there, and applies it too.
+//!
+//! No event is left behind in the buffer, because each consumer looks for due events after its commit and before its
+//! ack. If two consumers handle events of one order at once, the one that looks later sees both commits. If a consumer
+//! crashes before it has looked, the broker delivers its event again, which leads to another look.
 
 use lab_runner::backends::store::Custom;
 use lab_runner::context::{ActorContext, Halt, integer};
@@ -15,14 +19,22 @@ use crate::services::connections::recover;
 use crate::state::progress::Work;
 use crate::state::schema::{locking, looked, order_name, query, row, stored, text};
 
-/// The version that the view of order `$1` needs next. The view may have gone back before the buffer was switched on.
+/// The version that the view of order `$1` needs next.
+///
+/// While the buffer was off, a late event may have set the view back. The expression therefore goes on from the higher
+/// of the view's version and its previous version.
 const NEXT_VERSION: &str = "1 + coalesce((select case when v.version > v.previous_version then v.version \
                             else v.previous_version end from order_view v where v.order_id = $1), 0)";
 
-/// Puts an event into the buffer if it is early, in the consumer's open transaction.
+/// Puts an event into the buffer if it is early, in the consumer's open transaction. Returns whether it did so.
 ///
-/// `handled` is the order's highest acknowledged version. Unless it waits in the buffer, it was applied and will not
-/// come again, even if repeated late events have erased it from the view.
+/// The statement keeps the event if all three conditions hold:
+///
+/// 1. Its version is higher than the one that the view needs next.
+/// 2. An earlier version can still come. `handled` is the order's highest acknowledged version. If none of the order's
+///    events waits in the buffer, that version was applied and will not come again, even if late events have since
+///    erased it from the view. The version after it is then not early.
+/// 3. The buffer has room.
 pub(crate) async fn keep_if_early(
     ctx: &mut ActorContext,
     order: u64,
@@ -42,7 +54,8 @@ pub(crate) async fn keep_if_early(
     Ok(!kept.records.is_empty())
 }
 
-/// Deletes a row of the buffer in the transaction that applies its event; false if another consumer has done so.
+/// Deletes a row of the buffer, in the transaction that applies its event. Returns false if another consumer has
+/// deleted the row first, so only one of them applies the event.
 pub(crate) async fn take(ctx: &mut ActorContext, id: u64, event: &Message) -> Result<bool, Halt> {
     let row = row(BUFFER, event.id.clone());
     let delete = locking(&row, "delete from buffer where id = $1 returning *", [integer(id)]);
@@ -58,7 +71,7 @@ pub(crate) async fn next_due(ctx: &mut ActorContext, order: u64) -> Option<Recor
     read(ctx, &order_name(order), query(select, [integer(order)])).await.pop()
 }
 
-/// All buffered events, each order's by version.
+/// All buffered events, sorted by order and version.
 pub(crate) async fn all(ctx: &mut ActorContext) -> Vec<Record> {
     ctx.work_on(BUFFER.into());
     read(ctx, "all", query("select * from buffer order by order_id, version, id", [])).await
@@ -77,6 +90,7 @@ async fn read(ctx: &mut ActorContext, key: &str, select: Custom) -> Vec<Record> 
 /// The request to empty the buffer, which is made when the buffer is switched off.
 #[derive(Default)]
 pub(crate) struct Flush {
+    /// Keeps the shop from counting as idle until the buffer is empty.
     work: Mutex<Option<Work>>,
     wake: Notify,
 }
@@ -87,7 +101,7 @@ impl Flush {
         self.wake.notify_one();
     }
 
-    /// Waits for a request, which one consumer gets. The shop is not idle while that consumer keeps the result.
+    /// Waits for a request, which only one consumer gets. That consumer keeps the [`Work`] while it empties the buffer.
     pub(crate) async fn requested(&self) -> Option<Work> {
         self.wake.notified().await;
         self.work.lock().take()

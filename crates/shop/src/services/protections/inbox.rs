@@ -1,6 +1,7 @@
 //! The inbox: an event's id commits with its effects, so a second delivery finds the id and does nothing.
 //!
-//! With `inbox_keeps_s`, old ids are deleted. A copy that comes after that is handled again.
+//! The table would grow for ever, so the setting `inbox_keeps_s` has old ids deleted. That has a price: a copy that
+//! arrives after its id was deleted is handled again.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -23,7 +24,8 @@ use crate::state::switches::Switches;
 const PRUNE_EVERY: Duration = Duration::from_millis(500);
 /// The most ids in one deletion, so that other writers do not wait long.
 const PRUNED_MAX: u64 = 10_000;
-/// The ids that a repair has written carry no time, and must stay: they keep a unit from being returned twice.
+/// Deletes at most `$2` ids that were handled before `$1`. The ids that a repair has written carry no time, and must
+/// stay: they keep a unit from being returned twice.
 const PRUNE: &str = "delete from inbox where id in (select id from inbox \
                      where handled_us < $1 and handled_by <> 'repair' order by place limit $2) returning id";
 
@@ -59,7 +61,7 @@ impl Retention {
         }
     }
 
-    /// Returns to one caller for each deletion that is due.
+    /// Waits until a deletion is due. If several consumers wait, only one of them is woken.
     pub(crate) async fn until_due(&self) {
         self.due.notified().await;
     }
@@ -75,11 +77,11 @@ impl Retention {
         self.applied_s.store(keeps_s, Ordering::Relaxed);
         let before_us = self.journal.now_us().saturating_sub(keeps_s * 1_000_000);
         let delete = query(PRUNE, [integer(before_us), integer(PRUNED_MAX)]);
-        let pruned = |answer: &StatementResult| Event::Note {
+        let describe = |answer: &StatementResult| Event::Note {
             text: format!("Deletes {} ids from the inbox.", answer.records.len()),
         };
         ctx.work_on(INBOX.into());
-        if let Err(halt) = ctx.run_sql("prune", delete, pruned).await {
+        if let Err(halt) = ctx.run_sql("prune", delete, describe).await {
             recover(ctx, &halt).await;
         }
     }

@@ -1,7 +1,10 @@
 //! The saga: the consumer of "cancelled" returns the order's unit in a transaction of its own, the compensation.
 //!
-//! A compensation writes the stock, so it takes the same mutex, queue or lease as an order. Its `amount + 1` alone would
-//! not do: an order that had read the row before it would write over the returned unit.
+//! A compensation writes the stock, so it takes the same mutex, queue or lease as an order. An atomic `amount + 1` is not
+//! enough: an order that had read the row earlier would then write its own amount, and the returned unit would be lost.
+//!
+//! The consumer calls [`Saga::prepare`] before its transaction, [`Undo::return_unit`] inside it, and [`Saga::finish`]
+//! after it.
 
 use std::sync::Arc;
 
@@ -19,13 +22,13 @@ use crate::state::schema::{CANCELLED, locking, looked, order_name, query, row, s
 use crate::state::shared::Shared;
 use crate::state::switches::{Pinned, Switches};
 
-/// The right to return a unit to one product's row.
+/// The right to return a unit to one product's row. It holds all the locks that this needs.
 pub(crate) struct Undo {
     product: Arc<Product>,
     lease: Option<Lease>,
     _pinned: Pinned,
     _permit: Permit,
-    /// Where the stock has no safe protection, the product's orders are kept out, as during a restock.
+    /// Where the stock has no safe protection, this guard keeps the product's orders out.
     _no_orders: Option<OwnedRwLockWriteGuard<()>>,
 }
 
@@ -43,45 +46,54 @@ impl Saga {
         Self { locks, switches, progress, products }
     }
 
-    /// Prepares the compensation that an event calls for, if any. A saga that has begun ends even if it is switched off.
+    /// Takes the locks for the compensation that an event calls for. Returns `None` if it calls for none.
     pub(crate) async fn prepare(
         &self,
         ctx: &mut ActorContext,
         order: u64,
         event: &Message,
     ) -> Result<Option<Undo>, Halt> {
-        let has_saga = || {
-            self.switches.protections().compensation == Compensation::Saga || self.progress.has_saga(order)
-        };
-        if event.text("status") != CANCELLED || !has_saga() {
+        if event.text("status") != CANCELLED || !self.covers(order) {
             return Ok(None);
         }
+        let Some(product) = self.product_of(ctx, order).await? else { return Ok(None) };
+        let undo = self.lock_stock(ctx, product).await?;
+        Ok(Some(undo))
+    }
+
+    /// Whether the order's unit is to be returned. A saga that has begun runs to its end, even if it is switched off.
+    fn covers(&self, order: u64) -> bool {
+        self.switches.protections().compensation == Compensation::Saga || self.progress.has_saga(order)
+    }
+
+    /// Reads which product an order is for, because its events do not say so.
+    async fn product_of(&self, ctx: &mut ActorContext, order: u64) -> Result<Option<Arc<Product>>, Halt> {
         let select = query("select product from orders where id = $1", [integer(order)]);
-        let found =
-            ctx.run_sql("look", select, |answer| looked(row(ORDERS, order_name(order)), answer)).await?;
-        let Some(product) = found.records.first().and_then(|order| self.products.get(order.text("product")))
-        else {
-            return Ok(None);
-        };
+        let describe = |answer: &StatementResult| looked(row(ORDERS, order_name(order)), answer);
+        let found = ctx.run_sql("look", select, describe).await?;
+        let Some(record) = found.records.first() else { return Ok(None) };
+        Ok(self.products.get(record.text("product")))
+    }
+
+    /// Takes the locks that the stock's current protection asks of everyone who writes this product's row.
+    async fn lock_stock(&self, ctx: &mut ActorContext, product: Arc<Product>) -> Result<Undo, Halt> {
         loop {
             let is_safe = self.switches.protections().stock.is_safe(self.switches.traffic().replicas);
             let no_orders = if is_safe { None } else { Some(product.orders.clone().write_owned().await) };
             let permit = self.locks.permit(&product, 0, None).await;
             let pinned = self.switches.pin_service().await;
-            if !permit.is_valid(&pinned) || is_safe != pinned.protections.stock.is_safe(pinned.replicas) {
+
+            // If the protection was switched during these waits, the locks are the wrong ones. Drop them and start again.
+            let is_safe_now = pinned.protections.stock.is_safe(pinned.replicas);
+            if !permit.is_valid(&pinned) || is_safe != is_safe_now {
                 continue;
             }
+
             let lease = match pinned.protections.stock {
                 Stock::DistributedLock => Some(ctx.acquire(&product.row).await?.ok_or_else(no_lease)?),
                 _ => None,
             };
-            return Ok(Some(Undo {
-                product,
-                lease,
-                _pinned: pinned,
-                _permit: permit,
-                _no_orders: no_orders,
-            }));
+            return Ok(Undo { product, lease, _pinned: pinned, _permit: permit, _no_orders: no_orders });
         }
     }
 
@@ -99,29 +111,52 @@ fn no_lease() -> Halt {
 }
 
 impl Undo {
-    /// Returns the unit, in the consumer's open transaction. The new version makes an optimistic order retry.
+    /// Returns the unit and records the compensation, in the consumer's open transaction.
     pub(crate) async fn return_unit(
         &self,
         ctx: &mut ActorContext,
         order: u64,
         event: &Message,
     ) -> Result<(), Halt> {
+        self.add_to_stock(ctx, event).await?;
+        self.insert_compensation(ctx, order, event).await
+    }
+
+    /// Adds the unit to the product's row. The row gets a new version, so an optimistic order that has read it retries.
+    async fn add_to_stock(&self, ctx: &mut ActorContext, event: &Message) -> Result<(), Halt> {
         let stock = &self.product.row;
-        let (raise, check) =
-            if self.lease.is_some() { (", fence = $3", " and fence < $3") } else { ("", "") };
+        let mut values = vec![text(&stock.key), text(&event.id)];
+        let mut raise_fence = "";
+        let mut check_fence = "";
+        if let Some(lease) = &self.lease {
+            // The lease may have expired unnoticed. The row refuses the write if it has seen a later holder's token.
+            raise_fence = ", fence = $3";
+            check_fence = " and fence < $3";
+            values.push(Value::Integer(lease.token()));
+        }
         let update = format!(
             "update stock set amount = amount + 1, returned = returned + 1, version = version + 1, \
-             previous_op = last_op, last_op = $2{raise} where product = $1{check} returning *"
+             previous_op = last_op, last_op = $2{raise_fence} where product = $1{check_fence} returning *"
         );
-        let mut values = vec![text(&stock.key), text(&event.id)];
-        values.extend(self.lease.as_ref().map(|lease| Value::Integer(lease.token())));
-        let returned = |answer: &StatementResult| stored(stock.clone(), Effect::Updated, answer);
-        if ctx.run_sql("return", locking(stock, update, values), returned).await?.records.is_empty() {
+        let describe = |answer: &StatementResult| stored(stock.clone(), Effect::Updated, answer);
+        let updated = ctx.run_sql("return", locking(stock, update, values), describe).await?;
+        if updated.records.is_empty() {
             return Err(no_lease());
         }
+        Ok(())
+    }
+
+    /// Inserts a row into `compensations`. No constraint keeps an order from having two.
+    async fn insert_compensation(
+        &self,
+        ctx: &mut ActorContext,
+        order: u64,
+        event: &Message,
+    ) -> Result<(), Halt> {
         let row = row(COMPENSATIONS, event.id.clone());
         let insert = "insert into compensations (order_id, product, event) values ($1, $2, $3) returning *";
-        let insert = locking(&row, insert, [integer(order), text(&stock.key), text(&event.id)]);
-        ctx.run_sql("compensate", insert, |answer| stored(row, Effect::Inserted, answer)).await.map(drop)
+        let insert = locking(&row, insert, [integer(order), text(&self.product.row.key), text(&event.id)]);
+        ctx.run_sql("compensate", insert, |answer| stored(row, Effect::Inserted, answer)).await?;
+        Ok(())
     }
 }

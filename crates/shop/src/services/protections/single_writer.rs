@@ -18,10 +18,11 @@ use crate::state::journal::Journal;
 use crate::state::marks::Mark;
 use crate::state::products::Product;
 
-/// A writer refuses orders beyond this many, so that a hot key leaves room in the service for the other writers.
+/// A writer refuses orders beyond this many, so that one popular product cannot fill the whole order service.
 const WRITER_BACKLOG_MAX: u32 = 128;
 
-/// Reads and writes without any check, at the head of the writer's queue.
+/// Reads and writes without any check. That is safe because the order is at the head of its writer's queue, so no other
+/// order for the product runs.
 pub(super) async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
     let Some(seen) = stock::read(order).await? else { return Ok(Attempt::SoldOut) };
     order.return_connection();
@@ -29,19 +30,22 @@ pub(super) async fn buy(order: &mut Placement<'_>) -> Result<Attempt, Halt> {
     commit_order(order, Write::Blind { amount: seen.amount - 1 }).await
 }
 
+/// The writers of one shop.
 #[derive(Default)]
 pub(crate) struct Writers([Writer; WRITERS as usize]);
 
 #[derive(Default)]
 struct Writer {
-    /// Tokio's mutex serves its waiters in the order of their arrival.
+    /// The order at the head of the queue holds this. Tokio's mutex serves its waiters in the order of their arrival.
     head: Arc<Mutex<()>>,
+    /// The number of orders in the queue, including the one at its head.
     backlog: Arc<AtomicU32>,
 }
 
 /// A place in a writer's queue, which is left when this is dropped.
 pub(crate) struct Place {
     backlog: Arc<AtomicU32>,
+    /// `None` until the place is at the head of the queue.
     head: Option<OwnedMutexGuard<()>>,
 }
 
@@ -52,14 +56,15 @@ impl Drop for Place {
 }
 
 impl Writers {
-    /// The orders at each writer.
+    /// The number of orders in each writer's queue.
     pub(crate) fn backlogs(&self) -> Vec<u64> {
         self.0.iter().map(|writer| writer.backlog.load(Ordering::Relaxed).into()).collect()
     }
 
     /// Refuses a new order whose writer is full.
     pub(crate) fn check_room(&self, product: &str) -> Result<(), ShopError> {
-        if self.0[usize::from(writer_of(product))].backlog.load(Ordering::Relaxed) < WRITER_BACKLOG_MAX {
+        let writer = &self.0[usize::from(writer_of(product))];
+        if writer.backlog.load(Ordering::Relaxed) < WRITER_BACKLOG_MAX {
             return Ok(());
         }
         Err(ShopError::Busy(format!(
@@ -68,10 +73,11 @@ impl Writers {
     }
 
     /// Joins the queue of a product's writer, and returns at its head. The step is recorded for `order`, if there is one.
-    pub(crate) async fn queue(&self, journal: &Journal, product: &Product, order: Option<u64>) -> Place {
+    pub(super) async fn queue(&self, journal: &Journal, product: &Product, order: Option<u64>) -> Place {
         let writer = writer_of(&product.row.key);
         let Writer { head, backlog } = &self.0[usize::from(writer)];
         let ahead = backlog.fetch_add(1, Ordering::Relaxed);
+        // The place exists before the first wait, so that an order that is dropped while it waits leaves the backlog.
         let mut place = Place { backlog: backlog.clone(), head: None };
         if let Some(order) = order {
             journal.mark(order, Mark::Queued { writer, ahead }).await;

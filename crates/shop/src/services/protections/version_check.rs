@@ -1,4 +1,7 @@
 //! The version check: the view takes an event only if its version is higher. Without it, the last write wins.
+//!
+//! For example, "paid" (version 2) arrives after "shipped" (version 3). With the check, its update matches no row, and
+//! the view stays at "shipped". Without the check, the view goes back to "paid".
 
 use lab_runner::backends::store::{Custom, StatementResult};
 use lab_runner::context::{ActorContext, Halt, integer};
@@ -28,10 +31,12 @@ pub(crate) async fn update_view(
     event: &Message,
     ordering: Ordering,
 ) -> Result<(), Halt> {
-    let (row, upsert) = (row(VIEW, event.key.clone()), upsert(order, event, ordering));
-    let applied = |answer: &StatementResult| {
+    let row = row(VIEW, event.key.clone());
+    let describe = |answer: &StatementResult| {
         let is_new = answer.records.first().is_some_and(|view| view.number("previous_version") == 0);
-        stored(row, if is_new { Effect::Inserted } else { Effect::Updated }, answer)
+        let effect = if is_new { Effect::Inserted } else { Effect::Updated };
+        stored(row, effect, answer)
     };
-    ctx.run_sql("apply", upsert, applied).await.map(drop)
+    ctx.run_sql("apply", upsert(order, event, ordering), describe).await?;
+    Ok(())
 }

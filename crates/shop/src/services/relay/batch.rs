@@ -12,9 +12,9 @@ impl<'a> Batch<'a> {
         Self(events.iter().collect())
     }
 
-    /// Takes the oldest events, up to the first that repeats a key. Events thus leave in the outbox's order, as the
-    /// stage draws them.
-    pub(crate) fn next_wave(&mut self) -> Option<Vec<&'a Message>> {
+    /// Takes the oldest events, and stops before the first that repeats a key. Two events of one order are thus never
+    /// in flight together, and the waves keep the outbox's order.
+    pub(super) fn next_wave(&mut self) -> Option<Vec<&'a Message>> {
         let mut wave = vec![self.0.pop_front()?];
         while let Some(event) = self.0.pop_front_if(|next| wave.iter().all(|other| other.key != next.key)) {
             wave.push(event);
@@ -23,9 +23,12 @@ impl<'a> Batch<'a> {
     }
 
     /// Drops the later events of each key whose publish has failed. They would overtake its retry.
-    pub(crate) fn stop_failed_keys(&mut self, wave: &[&Message], confirmed: &[&Message]) {
-        for failed in wave.iter().filter(|sent| confirmed.iter().all(|event| event.id != sent.id)) {
-            self.0.retain(|event| event.key != failed.key);
+    pub(super) fn stop_failed_keys(&mut self, wave: &[&Message], confirmed: &[&Message]) {
+        for sent in wave {
+            let is_confirmed = confirmed.iter().any(|event| event.id == sent.id);
+            if !is_confirmed {
+                self.0.retain(|event| event.key != sent.key);
+            }
         }
     }
 }
