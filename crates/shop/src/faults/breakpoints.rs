@@ -30,7 +30,7 @@ pub(crate) struct Breakpoints(Mutex<HashMap<(u64, Point), Stop>>);
 
 /// The actor's side of a breakpoint.
 #[derive(Clone, Default)]
-pub(crate) struct Stop {
+pub(super) struct Stop {
     reached: CancellationToken,
     released: CancellationToken,
 }
@@ -51,17 +51,17 @@ impl Breakpoints {
     }
 
     /// Whether an order has a breakpoint ahead.
-    pub(crate) fn is_set_for(&self, order: u64) -> bool {
+    pub(super) fn is_set_for(&self, order: u64) -> bool {
         self.0.lock().keys().any(|(other, _)| *other == order)
     }
 
     /// Removes a breakpoint, so that it stops an actor only once.
-    pub(crate) fn take(&self, order: u64, point: Point) -> Option<Stop> {
+    pub(super) fn take(&self, order: u64, point: Point) -> Option<Stop> {
         self.0.lock().remove(&(order, point))
     }
 
     /// Waits here if a trigger has set a breakpoint.
-    pub(crate) async fn pass(&self, order: u64, point: Point) {
+    pub(super) async fn pass(&self, order: u64, point: Point) {
         if let Some(stop) = self.take(order, point) {
             stop.reach().await;
         }
@@ -70,7 +70,7 @@ impl Breakpoints {
 
 impl Stop {
     /// Tells the trigger at once that the actor has stopped. The future ends when the actor may go on.
-    pub(crate) fn reach(self) -> impl Future<Output = ()> {
+    pub(super) fn reach(self) -> impl Future<Output = ()> {
         self.reached.cancel();
         self.released.cancelled_owned()
     }

@@ -21,6 +21,7 @@ const COPIES_MAX: u64 = 16;
 pub(crate) struct HeldEvents {
     /// By the number of the hold.
     holds: BTreeMap<u64, Hold>,
+    /// When the user last began a hold or delivered an event.
     attended: Option<Instant>,
 }
 
@@ -30,7 +31,7 @@ struct Hold {
     order: Option<u64>,
     /// The versions that were ever held, or will not come. A redelivery of one of them passes.
     arrived: Vec<u64>,
-    /// By version. `number` counts the deliveries so far.
+    /// The held events, by version. The `number` of each counts its deliveries so far.
     waiting: BTreeMap<u64, Delivery>,
 }
 
@@ -82,12 +83,12 @@ impl HeldEvents {
     }
 
     /// Whether this event is to be held when the broker delivers it.
-    pub(crate) fn wants(&self, order: u64, version: u64) -> bool {
+    pub(super) fn wants(&self, order: u64, version: u64) -> bool {
         self.holds.values().any(|hold| hold.order == Some(order) && !hold.arrived.contains(&version))
     }
 
     /// Holds an event; false if its hold has ended meanwhile.
-    pub(crate) fn hold(&mut self, order: u64, delivery: &Delivery) -> bool {
+    pub(super) fn hold(&mut self, order: u64, delivery: &Delivery) -> bool {
         let Some(hold) = self.holds.values_mut().find(|hold| hold.order == Some(order)) else { return false };
         hold.arrived.push(delivery.message.version);
         hold.waiting.insert(delivery.message.version, Delivery { number: 0, ..delivery.clone() });
@@ -95,16 +96,16 @@ impl HeldEvents {
     }
 
     /// Stops waiting for an event that was not published. Returns the number of its hold if that ends with it.
-    pub(crate) fn give_up(&mut self, order: u64, version: u64) -> Option<u64> {
+    pub(super) fn give_up(&mut self, order: u64, version: u64) -> Option<u64> {
         let (&action, hold) = self.holds.iter_mut().find(|(_, hold)| hold.order == Some(order))?;
         if !hold.arrived.contains(&version) {
             hold.arrived.push(version);
         }
-        let has_ended = hold.waiting.is_empty() && !self.is_filling(action);
-        if has_ended {
-            self.cancel(action);
+        if !hold.waiting.is_empty() || self.is_filling(action) {
+            return None;
         }
-        has_ended.then_some(action)
+        self.cancel(action);
+        Some(action)
     }
 
     /// Whether a hold still waits for events of its order.
@@ -141,8 +142,7 @@ impl HeldEvents {
         if !keep {
             hold.waiting.remove(&delivery.message.version);
         }
-        let is_empty = hold.waiting.is_empty();
-        let was_last = is_empty && !self.is_filling(action);
+        let was_last = hold.waiting.is_empty() && !self.is_filling(action);
         if was_last {
             self.holds.remove(&action);
         }
@@ -152,12 +152,12 @@ impl HeldEvents {
 
     /// Ends all holds.
     pub(crate) fn release(&mut self) -> Vec<Released> {
-        let release = |(action, mut hold): (u64, Hold)| Released {
-            action,
-            order: hold.order,
-            deliveries: hold.waiting.values_mut().map(next_delivery).collect(),
-        };
-        std::mem::take(&mut self.holds).into_iter().map(release).collect()
+        let mut released = Vec::new();
+        for (action, mut hold) in std::mem::take(&mut self.holds) {
+            let deliveries = hold.waiting.values_mut().map(next_delivery).collect();
+            released.push(Released { action, order: hold.order, deliveries });
+        }
+        released
     }
 
     /// Whether something is held that nobody has attended to for too long.
@@ -166,6 +166,7 @@ impl HeldEvents {
     }
 }
 
+/// Counts one more delivery of a held event, and returns that delivery. All but the first are copies.
 fn next_delivery(held: &mut Delivery) -> Delivery {
     held.number += 1;
     Delivery { copy: held.number > 1, ..held.clone() }
@@ -193,7 +194,9 @@ mod tests {
                 copy: false,
                 card: 1,
             };
-            assert!(held.wants(7, *version) && held.hold(7, &delivery) && !held.wants(7, *version));
+            assert!(held.wants(7, *version));
+            assert!(held.hold(7, &delivery));
+            assert!(!held.wants(7, *version));
         }
         held
     }
@@ -202,7 +205,8 @@ mod tests {
     fn a_delivery_postpones_the_release() {
         let start = Instant::now();
         let mut held = holding(&[1, 2, 3], start);
-        assert!(!held.is_abandoned(start + UNATTENDED_MAX / 2) && held.is_abandoned(start + UNATTENDED_MAX));
+        assert!(!held.is_abandoned(start + UNATTENDED_MAX / 2));
+        assert!(held.is_abandoned(start + UNATTENDED_MAX));
         held.take("order-7.3", false, start + UNATTENDED_MAX / 2).expect("it is held");
         assert!(!held.is_abandoned(start + UNATTENDED_MAX));
         assert!(held.is_abandoned(start + UNATTENDED_MAX * 2));

@@ -3,6 +3,7 @@
 //! What the broker can do itself, it does: see its [`Abilities`](lab_runner::backends::broker::standing::Abilities).
 
 mod dead_letters;
+mod extras;
 
 use std::collections::{BTreeSet, HashMap};
 use std::pin::pin;
@@ -27,6 +28,7 @@ use tokio::sync::{Notify, oneshot};
 use tokio::time::{sleep, timeout};
 
 use self::dead_letters::DeadLetters;
+use self::extras::{Extras, is_extra};
 use crate::faults::held::HeldEvents;
 use crate::observe::audit::BrokerGauges;
 use crate::services::broker::{BrokerClient, CARRIER_REFUSED};
@@ -35,23 +37,19 @@ use crate::state::progress::{Progress, TargetedFault};
 use crate::state::schema::{LAST_VERSION, POISON, order_of_event};
 use crate::state::switches::Switches;
 
-/// Random faults add no copy while the network has this many deliveries of its own.
-const EXTRAS_MAX: usize = 500;
 /// A failed publish is reported for this long, unless a later one succeeds.
 const PUBLISH_ERROR_SHOWN: Duration = Duration::from_secs(10);
-/// A delayed event goes on after this, even if the event that should overtake it never came.
-const DELAY_MAX: Duration = Duration::from_secs(30);
 /// How often a waiting consumer looks for a message whose time has come.
 const POLL_EVERY: Duration = Duration::from_millis(100);
-/// Stands for the entry of a publish that is no longer known.
+/// The `seq` of a delivery whose publish has no entry in the journal, or one that is no longer known.
 const UNKNOWN_SEQ: u64 = 1;
-/// The `card` of a delivery that the broker does not wait for. Held events get the numbers above it.
-const EXTRA_CARD: u64 = 2;
+/// The `seq` of a delivery whose publish is still to be written into the journal.
+const PENDING_SEQ: u64 = 0;
 
 /// The [`Broker`] that the shop's actors see.
 pub(crate) struct ShopNetwork {
     pub topic: Arc<dyn Topic>,
-    /// Its lock may be held while any other is taken.
+    /// The events that wait for the user. This lock may be held while any other is taken.
     pub held: Mutex<HeldEvents>,
     arrivals: Arc<Notify>,
     progress: Arc<Progress>,
@@ -60,71 +58,28 @@ pub(crate) struct ShopNetwork {
     is_cut: AtomicBool,
     /// The partitions over which publishers spread the keys. They learn of a new one after the broker has added it.
     partitions: AtomicU64,
-    /// Signals a new entry in [`State::in_doubt`].
+    /// Signals a new entry in [`NetworkState::in_doubt`].
     doubt_added: Notify,
-    /// The same for [`State::set_aside`].
+    /// Signals a call of [`Extras::set_aside`].
     delivery_set_aside: Notify,
-    state: Mutex<State>,
+    state: Mutex<NetworkState>,
 }
 
 #[derive(Default)]
-struct State {
-    /// The entry that published each message in the topic.
+struct NetworkState {
+    /// For each message in the topic, the `seq` of the journal entry that published it.
     publications: HashMap<MessagePosition, u64>,
-    /// Deliveries that only the network has; one for each trigger or manual delivery at most.
-    extras: Vec<ExtraDelivery>,
-    /// Deliveries that their consumers keep unacknowledged, and give back when they are due.
-    set_aside: Vec<ExtraDelivery>,
-    /// By [`identity`], why the broker refused an ack, until the delivery's consumer asks.
+    extras: Extras,
+    /// Why the broker has refused an ack, by the delivery's [`identity`]. A reason is kept until its consumer asks.
     refusals: HashMap<(MessagePosition, u64, u64), String>,
+    /// When and why the latest publish failed, if it did.
     publish_error: Option<(Instant, String)>,
     dead_letters: DeadLetters,
     /// Orders with a publish that was sent and not confirmed.
     in_doubt: BTreeSet<u64>,
-    /// The held events that were delivered so far.
-    manual_deliveries: u64,
-    /// By `card`, the callers who wait until such an event has been handled.
-    awaited: HashMap<u64, oneshot::Sender<()>>,
 }
 
-impl State {
-    /// Tells the caller who has delivered a held event that its consumer is done with it.
-    fn end_manual_delivery(&mut self, delivery: &Delivery) {
-        if let Some(handled) = self.awaited.remove(&delivery.card) {
-            // It fails only if the caller has stopped waiting.
-            let _ = handled.send(());
-        }
-    }
-}
-
-/// A delayed or duplicated delivery. It is due once its order's last event has been handled, or is lost.
-struct ExtraDelivery {
-    delivery: Delivery,
-    /// It is never due before this.
-    from: Instant,
-    /// It is always due from this on.
-    until: Instant,
-}
-
-impl ExtraDelivery {
-    fn now(delivery: Delivery) -> Self {
-        let now = Instant::now();
-        Self { delivery, from: now, until: now }
-    }
-
-    /// A delivery that follows its order's last event, and is at least this late.
-    fn behind(delivery: Delivery, late: Duration) -> Self {
-        let from = Instant::now() + late;
-        Self { delivery, from, until: from + DELAY_MAX }
-    }
-}
-
-/// Whether only the network has a delivery.
-const fn is_extra(delivery: &Delivery) -> bool {
-    delivery.card != 1
-}
-
-/// The partition of a key in a topic with this many.
+/// The partition of a key in a topic with this many partitions.
 pub(crate) fn partition_of(key: &str, partitions: u64) -> u64 {
     Topology::Partitioned { partitions, consumers: PARTITIONS, second_hop: false }.partition(key, 0)
 }
@@ -173,39 +128,25 @@ impl ShopNetwork {
     pub(crate) fn set_consumers(&self, consumers: u64) {
         self.topic.set_consumers(consumers);
         // An event that was set aside would keep its queue from moving, and so wait in vain to be overtaken.
-        self.state.lock().set_aside.iter_mut().for_each(|extra| extra.until = Instant::now());
+        self.state.lock().extras.make_set_aside_due();
         self.arrivals.notify_waiters();
-    }
-
-    fn due_extra(&self, state: &State, consumer: u64) -> Option<usize> {
-        let is_own = |extra: &ExtraDelivery| {
-            extra.delivery.place.partition % self.switches.traffic().consumers == consumer
-        };
-        let now = Instant::now();
-        state.extras.iter().position(|extra| extra.from <= now && is_own(extra) && self.is_due(extra))
-    }
-
-    fn is_due(&self, ExtraDelivery { delivery, until, .. }: &ExtraDelivery) -> bool {
-        let id = order_of_event(&delivery.message);
-        self.progress.handled(id) == LAST_VERSION
-            || self.progress.has_lost_last_event(id)
-            || Instant::now() >= *until
     }
 
     /// Gives the deliveries that were set aside back to the broker, once they have been overtaken.
     pub(crate) async fn requeue_overtaken(self: Arc<Self>) {
         loop {
-            if self.state.lock().set_aside.is_empty() {
+            if !self.state.lock().extras.has_set_aside() {
                 self.delivery_set_aside.notified().await;
             }
             sleep(POLL_EVERY).await;
-            let due: Vec<_> = self.state.lock().set_aside.extract_if(.., |it| self.is_due(it)).collect();
-            for ExtraDelivery { delivery, .. } in due {
+            let overtaken = self.state.lock().extras.take_overtaken(&self.progress);
+            for delivery in overtaken {
                 self.requeue(&delivery, None).await;
             }
         }
     }
 
+    /// Gives a delivery back to the broker, across any outage. `handled` is its version if a consumer has handled it.
     async fn requeue(&self, delivery: &Delivery, handled: Option<u64>) {
         while self.topic.requeue(delivery).await.is_err() {
             sleep(RECONNECT_EVERY).await;
@@ -220,8 +161,11 @@ impl ShopNetwork {
 
     /// Whether the network is to copy the order's last event. Only the first call says so.
     fn takes_copy(&self, id: u64) -> bool {
-        self.progress.take_fault(id, TargetedFault::Duplicate)
-            && (self.state.lock().extras.len() < EXTRAS_MAX || !self.progress.has_random_fault(id))
+        if !self.progress.take_fault(id, TargetedFault::Duplicate) {
+            return false;
+        }
+        // A trigger always gets its copy, and a random fault only while there is room.
+        self.state.lock().extras.has_room() || !self.progress.has_random_fault(id)
     }
 
     /// Has the broker deliver a handled event again, if a duplicate is aimed at it. False if it is to be acknowledged.
@@ -237,6 +181,7 @@ impl ShopNetwork {
         is_meant
     }
 
+    /// Stores a message in the topic. After a failure the broker may have it all the same, so its order is in doubt.
     async fn append(&self, message: &Message, partition: u64) -> Result<MessagePosition, BackendError> {
         if self.is_cut.load(Ordering::SeqCst) {
             return Err(BackendError::Lost("the link to the broker is cut".into()));
@@ -274,37 +219,55 @@ impl ShopNetwork {
             while self.topic.wait_until_consumed().await.is_err() {
                 sleep(RECONNECT_EVERY).await;
             }
-            orders.into_iter().for_each(|id| self.progress.in_doubt(id, -1));
+            for id in orders {
+                self.progress.in_doubt(id, -1);
+            }
         }
     }
 
+    /// A consumer's next delivery: one of the network's own if that is due, or else the broker's next.
     async fn next(&self, consumer: u64) -> Option<Delivery> {
         if self.is_cut.load(Ordering::SeqCst) {
             return None;
         }
         let mut delivery = {
             let mut state = self.state.lock();
-            if let Some(due) = self.due_extra(&state, consumer) {
-                return Some(state.extras.remove(due).delivery);
+            if let Some(extra) = state.extras.take_due(consumer, &self.switches, &self.progress) {
+                return Some(extra);
             }
             let mut delivery = self.topic.take(consumer)?;
-            // At 0, the entry of the publish is still to come. One that was never confirmed has none.
-            let has_no_entry =
-                delivery.number > 1 || self.progress.is_in_doubt(order_of_event(&delivery.message));
-            let unknown = if has_no_entry { UNKNOWN_SEQ } else { 0 };
-            delivery.seq = state.publications.get(&delivery.place).copied().unwrap_or(unknown);
+            delivery.seq = self.seq_of_publish(&state, &delivery);
             delivery
         };
-        let (id, version) = (order_of_event(&delivery.message), delivery.message.version);
+        let id = order_of_event(&delivery.message);
         self.progress.opened(id);
-        self.progress.reached(id, version);
-        if delivery.seq == 0 {
+        self.progress.reached(id, delivery.message.version);
+        if delivery.seq == PENDING_SEQ {
             // A fault must not be recorded before the publish of its event.
             delivery.seq =
                 wait_for_send_entry(|| self.publication(delivery.place)).await.unwrap_or(UNKNOWN_SEQ);
         }
+        self.disturb(delivery).await
+    }
+
+    /// The `seq` of the journal entry that published a delivery's message.
+    fn seq_of_publish(&self, state: &NetworkState, delivery: &Delivery) -> u64 {
+        // Only a first delivery can come before its entry. A publish that was never confirmed gets no entry.
+        let expects_no_entry =
+            delivery.number > 1 || self.progress.is_in_doubt(order_of_event(&delivery.message));
+        match state.publications.get(&delivery.place) {
+            Some(seq) => *seq,
+            None if expects_no_entry => UNKNOWN_SEQ,
+            None => PENDING_SEQ,
+        }
+    }
+
+    /// Holds, copies or delays a delivery, if such a fault is aimed at it. Returns it if its consumer gets it now.
+    async fn disturb(&self, delivery: Delivery) -> Option<Delivery> {
+        let id = order_of_event(&delivery.message);
+        let version = delivery.message.version;
         let is_wanted = self.held.lock().wants(id, version);
-        if is_wanted || self.has_manual_delivery(id) {
+        if is_wanted || self.state.lock().extras.has_manual(id) {
             return self.hold(delivery).await;
         }
         if version == LAST_VERSION && !self.broker_repeats() && self.takes_copy(id) {
@@ -322,7 +285,7 @@ impl ShopNetwork {
     async fn delay(&self, delivery: Delivery) -> Option<Delivery> {
         if self.topic.abilities().reorders {
             self.record(&delivery, InFlightActionKind::Hold);
-            self.state.lock().set_aside.push(ExtraDelivery::behind(delivery, Duration::ZERO));
+            self.state.lock().extras.set_aside(delivery);
             self.delivery_set_aside.notify_one();
             return None;
         }
@@ -337,14 +300,6 @@ impl ShopNetwork {
         None
     }
 
-    /// Whether an event of this order has left the user's hands and not yet reached its consumer.
-    fn has_manual_delivery(&self, id: u64) -> bool {
-        let is_meant = |extra: &ExtraDelivery| {
-            extra.delivery.card > EXTRA_CARD && order_of_event(&extra.delivery.message) == id
-        };
-        self.state.lock().extras.iter().any(is_meant)
-    }
-
     /// Takes an event out of the broker and keeps it for the user. Returns it if it must be delivered after all.
     async fn hold(&self, delivery: Delivery) -> Option<Delivery> {
         match self.remove(&delivery).await {
@@ -355,11 +310,11 @@ impl ShopNetwork {
             }
             Err(_) => return Some(delivery),
         }
-        let (id, mut held) = (order_of_event(&delivery.message), self.held.lock());
+        let id = order_of_event(&delivery.message);
+        let mut held = self.held.lock();
         if !held.wants(id, delivery.message.version) || !held.hold(id, &delivery) {
             // Its order was released meanwhile, and it must not overtake the events that were held before it.
-            let delivery = Delivery { card: EXTRA_CARD, ..delivery };
-            self.state.lock().extras.push(ExtraDelivery::now(delivery));
+            self.state.lock().extras.add_now(delivery);
             return None;
         }
         self.record(&delivery, InFlightActionKind::Hold);
@@ -377,16 +332,13 @@ impl ShopNetwork {
         } else {
             self.progress.park(id, -1);
         }
-        let (handled, signal) = oneshot::channel();
         let mut state = self.state.lock();
-        state.manual_deliveries += 1;
-        let card = EXTRA_CARD + state.manual_deliveries;
-        state.awaited.insert(card, handled);
-        state.extras.push(ExtraDelivery::now(Delivery { card, ..delivery }));
+        let handled = state.extras.add_manual(delivery);
         self.arrivals.notify_waiters();
-        signal
+        handled
     }
 
+    /// Writes into the journal what the network has done to a delivery.
     fn record(&self, delivery: &Delivery, act: InFlightActionKind) {
         let id = delivery.message.id.clone();
         let event = Event::InFlight(InFlightAction {
@@ -403,11 +355,12 @@ impl ShopNetwork {
         });
     }
 
+    /// Has the network itself deliver an event behind its order's last event, and at least this `late`.
     fn add_extra(&self, delivery: Delivery, act: InFlightActionKind, late: Duration) {
         self.progress.opened(order_of_event(&delivery.message));
         self.record(&delivery, act);
-        let delivery = Delivery { card: EXTRA_CARD, seq: delivery.seq.max(UNKNOWN_SEQ), ..delivery };
-        self.state.lock().extras.push(ExtraDelivery::behind(delivery, late));
+        let delivery = Delivery { seq: delivery.seq.max(UNKNOWN_SEQ), ..delivery };
+        self.state.lock().extras.add_behind(delivery, late);
     }
 
     /// Acknowledges a delivery in the broker, unless only the network has it.
@@ -472,8 +425,8 @@ impl BrokerGauges for ShopNetwork {
     }
 
     fn publish_error(&self) -> Option<String> {
-        let error = self.state.lock().publish_error.clone();
-        error.filter(|(at, _)| at.elapsed() < PUBLISH_ERROR_SHOWN).map(|(_, error)| error)
+        let (failed_at, error) = self.state.lock().publish_error.clone()?;
+        if failed_at.elapsed() < PUBLISH_ERROR_SHOWN { Some(error) } else { None }
     }
 
     fn has_new_partition(&self) -> bool {
@@ -515,8 +468,11 @@ impl Broker for ShopNetwork {
     }
 
     fn prospect(&self, consumer: u64, _: u64) -> Availability {
-        let is_ready = !self.is_cut.load(Ordering::SeqCst)
-            && (self.topic.is_ready(consumer) || self.due_extra(&self.state.lock(), consumer).is_some());
+        if self.is_cut.load(Ordering::SeqCst) {
+            return Availability::Nothing;
+        }
+        let is_ready = self.topic.is_ready(consumer)
+            || self.state.lock().extras.has_due(consumer, &self.switches, &self.progress);
         if is_ready { Availability::Ready } else { Availability::Nothing }
     }
 
@@ -548,11 +504,8 @@ impl Broker for ShopNetwork {
     }
 
     fn double(&self, delivery: &Delivery, _: u64) {
-        self.add_extra(
-            Delivery { copy: true, ..delivery.clone() },
-            InFlightActionKind::Double,
-            Duration::ZERO,
-        );
+        let copy = Delivery { copy: true, ..delivery.clone() };
+        self.add_extra(copy, InFlightActionKind::Double, Duration::ZERO);
     }
 
     fn ack<'a>(&'a self, deliveries: &'a [Delivery]) -> BoxFuture<'a, Result<(), BackendError>> {
@@ -563,7 +516,7 @@ impl Broker for ShopNetwork {
                     return Err(BackendError::Lost(why));
                 }
                 self.progress.closed(order_of_event(&delivery.message), Some(delivery.message.version));
-                self.state.lock().end_manual_delivery(delivery);
+                self.state.lock().extras.end_manual(delivery);
             }
             self.arrivals.notify_waiters();
             Ok(())

@@ -32,7 +32,7 @@ pub(crate) struct OrderFaults {
     pub overlap: Option<Arc<Overlap>>,
     /// The customer's timeout, if the request repeats one that had no response by then.
     pub resent_after_ms: Option<u32>,
-    /// One handle for all, because each order gets a value of this type.
+    /// Each order gets a value of this type, so it clones one `Arc`, and not one for each part that it needs.
     pub wiring: Arc<Wiring>,
 }
 

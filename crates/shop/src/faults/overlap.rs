@@ -49,7 +49,8 @@ impl Overlap {
     /// replica can do that.
     pub(super) async fn until_both_replicas_have_read(&self) {
         self.readers.send_modify(|readers| *readers += 1);
-        let _ = timeout(self.wait_max, self.readers.subscribe().wait_for(|readers| *readers > 1)).await;
+        let mut readers = self.readers.subscribe();
+        let _ = timeout(self.wait_max, readers.wait_for(|readers| *readers > 1)).await;
     }
 
     /// Has the first holder of a lock keep it until another client is seen waiting. Later holders go on at once.

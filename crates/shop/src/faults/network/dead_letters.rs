@@ -5,7 +5,8 @@ use std::collections::{HashMap, HashSet};
 use lab_runner::backends::broker::{DeadLetter, Delivery, MessagePosition};
 use lab_runner::backends::store::BackendError;
 
-use super::{ShopNetwork, State, UNKNOWN_SEQ};
+use super::extras::is_extra;
+use super::{NetworkState, ShopNetwork, UNKNOWN_SEQ};
 use crate::state::error::ShopError;
 use crate::state::schema::{POISON, order_of_event};
 
@@ -39,14 +40,17 @@ impl ShopNetwork {
             return;
         }
         let known: HashSet<_> = state.dead_letters.waiting.iter().map(|letter| letter.place).collect();
-        for letter in letters.into_iter().filter(|letter| !known.contains(&letter.place)) {
+        for letter in letters {
+            if known.contains(&letter.place) {
+                continue;
+            }
             let letter = state.dead_letters.announced.remove(&letter.place).unwrap_or(letter);
             self.park(&mut state, letter);
         }
     }
 
     /// Lists a message that has left its partition.
-    fn park(&self, state: &mut State, letter: DeadLetter) {
+    fn park(&self, state: &mut NetworkState, letter: DeadLetter) {
         let id = order_of_event(&letter.message);
         self.progress.park(id, 1);
         self.progress.stored(id, letter.message.version, -1);
@@ -61,20 +65,21 @@ impl ShopNetwork {
         tries: u64,
         reason: &str,
     ) -> Result<DeadLetter, BackendError> {
-        let (message, place, id) =
-            (delivery.message.clone(), delivery.place, order_of_event(&delivery.message));
+        let id = order_of_event(&delivery.message);
+        let message = delivery.message.clone();
+        let place = delivery.place;
         let mut letter =
             DeadLetter { message, place, deliveries: tries, reason: reason.into(), redriven: false };
-        if super::is_extra(delivery) {
+        if is_extra(delivery) {
             let mut state = self.state.lock();
             // Its original may be a dead letter too, so it gets a position that no message has.
             state.dead_letters.extras += 1;
             letter.place.offset = u64::MAX - state.dead_letters.extras;
             state.dead_letters.waiting.push(letter.clone());
-            state.end_manual_delivery(delivery);
+            state.extras.end_manual(delivery);
             self.progress.park(id, 1);
         } else if self.topic.abilities().keeps_dead_letters {
-            // It counts once it has been seen there.
+            // The letter is listed only once it has been seen in the broker's own store.
             self.state.lock().dead_letters.announced.insert(place, letter.clone());
             self.topic.dead_letter(delivery).await?;
         } else {

@@ -67,7 +67,7 @@ impl Topic for Unconfirming {
 
     fn wait_until_consumed(&self) -> Done<'_> {
         Box::pin(async move {
-            self.consumed.acquire().await.map(drop).map_err(|it| BackendError::Lost(it.to_string()))
+            self.consumed.acquire().await.map(drop).map_err(|error| BackendError::Lost(error.to_string()))
         })
     }
 
@@ -78,7 +78,8 @@ impl Topic for Unconfirming {
 
 #[tokio::test]
 async fn an_unconfirmed_event_is_neither_lost_nor_slow() {
-    let (arrivals, progress) = (Arc::new(Notify::new()), Arc::<Progress>::default());
+    let arrivals = Arc::new(Notify::new());
+    let progress = Arc::<Progress>::default();
     let topic =
         Arc::new(Unconfirming { topic: MemoryTopic::new(1, arrivals.clone()), consumed: Semaphore::new(0) });
     let (entries, _journal) = mpsc::channel(1);
