@@ -18,17 +18,17 @@ use crate::traffic::storefront::{PlannedOrder, Sender, Storefront};
 /// The background customers of one shop.
 pub(crate) struct Customers {
     intake: Arc<Intake>,
-    orders: Arc<Storefront>,
+    storefront: Arc<Storefront>,
     switches: Arc<Switches>,
     observer: Arc<Observer>,
     tasks: Tasks,
 }
 
 impl Customers {
-    pub(crate) fn new(wiring: &Wiring, intake: Arc<Intake>, orders: Arc<Storefront>) -> Self {
+    pub(crate) fn new(wiring: &Wiring, intake: Arc<Intake>, storefront: Arc<Storefront>) -> Self {
         let Wiring { shared, observer, .. } = wiring.clone();
         let Shared { switches, tasks, .. } = shared;
-        Self { intake, orders, switches, observer, tasks }
+        Self { intake, storefront, switches, observer, tasks }
     }
 
     /// Lets one more customer arrive for the trigger `action`, and returns when they have a response or have left.
@@ -36,8 +36,8 @@ impl Customers {
         let queued = self.intake.enqueue_resend().ok_or_else(|| {
             ShopError::Busy("The order service is too full for more customers. Try again shortly.".into())
         })?;
-        self.order(PlannedOrder { action: Some(action), ..self.orders.background_request().await? }, queued)
-            .await;
+        let request = self.storefront.background_request().await?;
+        self.order(PlannedOrder { action: Some(action), ..request }, queued).await;
         Ok(())
     }
 
@@ -50,25 +50,31 @@ impl Customers {
     pub(crate) async fn order(&self, request: PlannedOrder, queued: Queued) {
         let began = Instant::now();
         self.send_until_answered(request, queued).await;
-        self.observer.tally().iter_mut().for_each(|tally| tally.see_wait(began.elapsed()));
+        if let Some(tally) = self.observer.tally().as_mut() {
+            tally.see_wait(began.elapsed());
+        }
     }
 
-    /// Sends a request until it gets a response in time. The service works on, on the sends that the customer has left.
+    /// Sends a request until it gets a response in time. The service does not know that the customer has stopped
+    /// waiting, so it still carries out the earlier sends.
     async fn send_until_answered(&self, mut request: PlannedOrder, mut queued: Queued) {
         for send in 1.. {
-            let (orders, sent) = (self.orders.clone(), request.clone());
+            let storefront = self.storefront.clone();
+            let sent = request.clone();
             let placing = async move {
                 let _queued = queued;
-                orders.order(&sent).await.is_ok()
+                storefront.order(&sent).await.is_ok()
             };
             let Some(patience) = self.patience() else { return self.count_response(placing.await) };
             if let Ok(response) = timeout(patience, self.tasks.spawn(placing)).await {
                 return self.count_response(matches!(response, Ok(Some(true))));
             }
+
             let place = if send < SENDS_MAX { self.intake.enqueue_resend() } else { None };
             let Some(place) = place else { return self.observer.count(|counters| counters.timed_out += 1) };
             let after_ms = u32::try_from(patience.as_millis()).unwrap_or(u32::MAX);
-            (queued, request.sender) = (place, Sender::Customer { resent_after_ms: Some(after_ms) });
+            queued = place;
+            request.sender = Sender::Customer { resent_after_ms: Some(after_ms) };
             self.observer.count(|counters| counters.resends += 1);
         }
     }

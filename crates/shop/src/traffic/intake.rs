@@ -1,4 +1,4 @@
-//! Admits orders to the order service's queue.
+//! Admits orders to the queue in front of the storefront, and refuses them when the shop is overloaded.
 
 use std::sync::Arc;
 
@@ -37,7 +37,7 @@ pub(crate) struct Queued {
 pub(crate) struct Intake {
     /// Places for orders that wait for their response.
     queue: Arc<Semaphore>,
-    orders: Arc<Storefront>,
+    storefront: Arc<Storefront>,
     audit: Arc<Audit>,
     limits: Limits,
     progress: Arc<Progress>,
@@ -48,11 +48,11 @@ pub(crate) struct Intake {
 }
 
 impl Intake {
-    pub(crate) fn new(wiring: &Wiring, orders: Arc<Storefront>, audit: Arc<Audit>) -> Self {
+    pub(crate) fn new(wiring: &Wiring, storefront: Arc<Storefront>, audit: Arc<Audit>) -> Self {
         let Wiring { shared, observer, .. } = wiring.clone();
         let Shared { limits, progress, health, tasks, races, .. } = shared;
         let queue = Arc::new(Semaphore::new(limits.orders_in_flight));
-        Self { queue, orders, audit, limits, progress, health, observer, tasks, races }
+        Self { queue, storefront, audit, limits, progress, health, observer, tasks, races }
     }
 
     /// Queues a caller's order. The task yields the response, or `None` if the shop stops first.
@@ -62,22 +62,25 @@ impl Intake {
         key: Option<String>,
     ) -> Result<JoinHandle<Option<Result<OrderPlaced, ShopError>>>, ShopError> {
         self.races.check_order(body.product.as_deref())?;
-        let (queued, orders) = (self.enqueue()?, self.orders.clone());
+        let queued = self.enqueue()?;
+        let storefront = self.storefront.clone();
         Ok(self.tasks.spawn(async move {
             let _queued = queued;
-            orders.order(&orders.request(body, key).await?).await
+            let request = storefront.request(body, key).await?;
+            storefront.order(&request).await
         }))
     }
 
     /// Places an ordinary order under one of the shop's own keys, and waits for its response.
     pub(crate) async fn place_own(&self, product: Option<&str>) -> Result<OrderPlaced, ShopError> {
-        self.place(self.orders.own_request(product).await?).await
+        self.place(self.storefront.own_request(product).await?).await
     }
 
-    /// Places a prepared order, and waits for its response.
+    /// Places a planned order, and waits for its response.
     pub(crate) async fn place(&self, request: PlannedOrder) -> Result<OrderPlaced, ShopError> {
-        let (_queued, orders) = (self.enqueue()?, self.orders.clone());
-        let placed = self.tasks.spawn(async move { orders.order(&request).await }).await;
+        let _queued = self.enqueue()?;
+        let storefront = self.storefront.clone();
+        let placed = self.tasks.spawn(async move { storefront.order(&request).await }).await;
         placed.ok().flatten().ok_or(ShopError::Stopped)?
     }
 
@@ -88,23 +91,27 @@ impl Intake {
         product: Option<&str>,
         is_usable: impl Fn(u64) -> bool,
     ) -> Result<(), ShopError> {
-        let (orders, mut request) = (self.orders.clone(), self.orders.own_request(product).await?);
-        (request.id, request.action) = (Some(self.progress.begin_where(None, is_usable)), Some(action));
-        let placed = self.tasks.spawn(async move { orders.order(&request).await.map(drop) }).await;
+        let storefront = self.storefront.clone();
+        let mut request = storefront.own_request(product).await?;
+        request.id = Some(self.progress.begin_where(None, is_usable));
+        request.action = Some(action);
+        let placed = self.tasks.spawn(async move { storefront.order(&request).await.map(drop) }).await;
         placed.ok().flatten().ok_or(ShopError::Stopped)?
     }
 
     /// Whether so much waits that no new background customer is let in.
     pub(crate) fn is_backed_up(&self) -> bool {
-        self.limits.orders_in_flight - self.queue.available_permits() >= WAITING_MAX
-            || self.audit.findings().gauges.consumer_lag >= LAG_MAX
+        let waiting = self.limits.orders_in_flight - self.queue.available_permits();
+        waiting >= WAITING_MAX || self.audit.findings().gauges.consumer_lag >= LAG_MAX
     }
 
     /// Takes a place even in a queue that is backed up, because that is when customers send again.
-    pub(crate) fn enqueue_resend(&self) -> Option<Queued> {
-        let has_room =
-            self.queue.available_permits() > self.limits.orders_in_flight * EIGHTHS_FOR_CALLERS / 8;
-        has_room.then(|| self.enqueue().ok()).flatten()
+    pub(super) fn enqueue_resend(&self) -> Option<Queued> {
+        let kept_for_callers = self.limits.orders_in_flight * EIGHTHS_FOR_CALLERS / 8;
+        if self.queue.available_permits() <= kept_for_callers {
+            return None;
+        }
+        self.enqueue().ok()
     }
 
     /// Takes a place in the queue, unless the shop is overloaded, its database is down, or its disk is full.
@@ -121,13 +128,17 @@ impl Intake {
                 "The outbox holds more than {most} unsent events; orders are taken again when it has drained."
             )));
         }
-        let place = self.queue.clone().try_acquire_owned().ok();
-        let place = place.filter(|_| self.progress.unfinished() < UNFINISHED_MAX).ok_or_else(|| {
-            let most = self.limits.orders_in_flight;
-            ShopError::Busy(format!(
-                "The order service is full: it queues at most {most} orders. Try again shortly."
-            ))
-        })?;
+        let place = self.queue.clone().try_acquire_owned().map_err(|_| self.service_is_full())?;
+        if self.progress.unfinished() >= UNFINISHED_MAX {
+            return Err(self.service_is_full());
+        }
         Ok(Queued { _place: place, _work: self.progress.work() })
+    }
+
+    fn service_is_full(&self) -> ShopError {
+        let most = self.limits.orders_in_flight;
+        ShopError::Busy(format!(
+            "The order service is full: it queues at most {most} orders. Try again shortly."
+        ))
     }
 }

@@ -82,10 +82,12 @@ impl Inventory {
         let product = self.products.named(current)?;
         let level = self.audit.stock_level(current).await?;
         let is_protected = self.switches.protections().stock != Stock::None;
-        if level.deficit > 0 || level.lost_updates() > 0 && (is_protected || level.amount == 0) {
+        let is_oversold = level.deficit > 0;
+        let has_lost_updates = level.lost_updates() > 0;
+        if is_oversold || (has_lost_updates && (is_protected || level.amount == 0)) {
             return self.replace_scarce(current).await;
         }
-        if level.lost_updates() == 0 && level.amount < SCARCE_UNITS {
+        if !has_lost_updates && level.amount < SCARCE_UNITS {
             self.restock(&product, SCARCE_UNITS - level.amount).await?;
         }
         Ok(product)
@@ -117,7 +119,8 @@ impl Inventory {
     /// Adds the product of a new flash sale, and returns its name.
     pub(crate) async fn add_tickets(&self, tickets: u64) -> Result<String, ShopError> {
         let name = self.products.next_name("ticket", 1);
-        self.add_product(&name, tickets, true).await.map(|_| name)
+        self.add_product(&name, tickets, true).await?;
+        Ok(name)
     }
 
     /// Starts the countdown of a flash sale, which replaces any earlier one.

@@ -32,6 +32,7 @@ pub(crate) struct PlannedOrder {
     pub payment_check: Duration,
     /// Why the product was not on sale when the request was made.
     pub not_on_sale: Option<&'static str>,
+    /// The fault that is to strike the order.
     pub aim: Option<TargetedFault>,
     /// The burst that the order belongs to.
     pub overlap: Option<Arc<Overlap>>,
@@ -92,7 +93,7 @@ impl Storefront {
         Ok(self.request_for(product, body, key))
     }
 
-    /// The same with a key of the shop's own.
+    /// A request under an idempotency key of the shop's own, for one product or for any regular one.
     pub(crate) async fn own_request(&self, product: Option<&str>) -> Result<PlannedOrder, ShopError> {
         let body = OrderRequest { product: product.map(str::to_owned), customer: None };
         self.request(body, Some(self.new_key())).await
@@ -117,7 +118,8 @@ impl Storefront {
 
     /// Places one order for the trigger `action`, with a fault aimed at it, and returns the order's id.
     pub(crate) async fn aim(&self, action: u64, aim: Option<TargetedFault>) -> Result<u64, ShopError> {
-        let request = PlannedOrder { aim, action: Some(action), ..self.own_request(None).await? };
+        let request = self.own_request(None).await?;
+        let request = PlannedOrder { aim, action: Some(action), ..request };
         let placed = self.order(&request).await?;
         Ok(placed.id)
     }
@@ -134,6 +136,7 @@ impl Storefront {
         self.send(request, self.wiring.shared.journal.now_us()).await
     }
 
+    /// Turns a planned order into the service's [`Request`], whose points carry the faults, and awaits the response.
     async fn send(&self, planned: &PlannedOrder, arrived_us: u64) -> Result<OrderPlaced, ShopError> {
         let id = planned.id.unwrap_or_else(|| self.wiring.shared.progress.begin(planned.aim));
         self.add_to_result(planned, id);
@@ -210,7 +213,8 @@ impl Storefront {
         let even = usize::try_from(self.dice.below(&["product", &number], products)).unwrap_or(0);
 
         // If a race by hand has reserved the product that was drawn, the order takes the next free one.
-        let (before, from_draw) = REGULAR.split_at(if is_hot { HOT_PRODUCT } else { even });
+        let drawn = if is_hot { HOT_PRODUCT } else { even };
+        let (before, from_draw) = REGULAR.split_at(drawn);
         let free = from_draw.iter().chain(before).find(|name| !self.wiring.shared.races.reserves(name));
         self.inventory.regular_product(free.unwrap_or(&from_draw[0])).await
     }
