@@ -1,4 +1,6 @@
 //! Lists the triggers, and runs them. Each has a file, places the orders that it needs, and aims its fault at one.
+//!
+//! The background traffic starts in this wing too, because the random faults strike its orders.
 
 mod add_partition;
 pub(crate) mod background;
@@ -12,12 +14,12 @@ pub(crate) mod held_orders;
 mod hold_actions;
 mod hold_writes;
 mod hot_key;
-pub(crate) mod lose_response;
+mod lose_response;
 mod outage;
 mod pause_holder;
 mod poison;
 mod press;
-pub(crate) mod race;
+mod race;
 pub(crate) mod random_faults;
 mod read_back;
 mod rebalance;
@@ -40,9 +42,11 @@ use tokio::time::{Instant, timeout};
 
 use self::Start::{ByHolds, ByRace, ByShop, Checked, Plain, Queried};
 use self::add_partition::KeyMove;
-use self::hold_actions::Holds;
+use self::held_orders::HeldOrders;
+use self::hold_actions::HoldActions;
 use self::outage::Links;
 use self::press::Press;
+use self::random_faults::RandomFaults;
 use self::read_back::Buyer;
 use self::repair::Repairer;
 use self::replay::Replayer;
@@ -58,73 +62,83 @@ use crate::state::switches::Switches;
 use crate::traffic::customers::Customers;
 use crate::traffic::inventory::Inventory;
 use crate::traffic::storefront::Storefront;
-use crate::triggers::held_orders::HeldOrders;
-use crate::triggers::random_faults::RandomFaults;
 
 /// The most triggers that wait or run at once.
 const TRIGGERS_MAX: usize = 64;
 /// How long a call waits for its trigger's first order; the trigger then goes on without the caller.
 const FIRST_ORDER_WAIT_MAX: Duration = Duration::from_secs(5);
 
-/// The registry. The compiler checks that it has every trigger, in their order.
+/// How each trigger starts. The compiler checks that the list has every trigger, in the order of [`Trigger`].
 const REGISTRY: [(Trigger, Start); Trigger::ALL.len()] = [
-    (Trigger::Burst, Checked(|it, action| burst::strike(action, it.inventory, it.wiring.observer))),
-    (Trigger::LoseResponse, Plain(|it| lose_response::strike(it.wiring.shared.journal))),
-    (Trigger::Spike, Plain(|it| spike::strike(it.customers))),
-    (Trigger::HotKey, Plain(|it| hot_key::strike(it.turns.hot_key, it.inventory, it.wiring.observer))),
+    (Trigger::Burst, Checked(|parts, action| burst::strike(action, parts.inventory, parts.wiring.observer))),
+    (Trigger::LoseResponse, Plain(|parts| lose_response::strike(parts.wiring.shared.journal))),
+    (Trigger::Spike, Plain(|parts| spike::strike(parts.customers))),
+    (
+        Trigger::HotKey,
+        Plain(|parts| hot_key::strike(parts.turns.hot_key, parts.inventory, parts.wiring.observer)),
+    ),
     (
         Trigger::PauseHolder,
-        Plain(|it| pause_holder::strike(it.inventory, it.wiring.shared.progress, it.wiring.breakpoints)),
+        Plain(|parts| {
+            pause_holder::strike(parts.inventory, parts.wiring.shared.progress, parts.wiring.breakpoints)
+        }),
     ),
-    (Trigger::DeclinePayment, Plain(|it| decline_payment::strike(it.inventory, it.wiring.results))),
+    (Trigger::DeclinePayment, Plain(|parts| decline_payment::strike(parts.inventory, parts.wiring.results))),
     (Trigger::CrashService, Plain(|_| crash::strike(Process::Service))),
-    (Trigger::CutBroker, Plain(|it| outage::cut(Link::Broker, Links::new(&it.wiring)))),
-    (Trigger::RestoreBroker, Plain(|it| outage::restore(Link::Broker, Links::new(&it.wiring)))),
-    (Trigger::SlowConsumer, Plain(|it| slow_consumer::strike(it.turns.next_stall))),
+    (Trigger::CutBroker, Plain(|parts| outage::cut(Link::Broker, Links::new(&parts.wiring)))),
+    (Trigger::RestoreBroker, Plain(|parts| outage::restore(Link::Broker, Links::new(&parts.wiring)))),
+    (Trigger::SlowConsumer, Plain(|parts| slow_consumer::strike(parts.turns.next_stall))),
     (
         Trigger::CarrierDown,
-        Checked(|it, _| carrier_down::strike(&it.wiring.network, it.wiring.shared.health)),
+        Checked(|parts, _| carrier_down::strike(&parts.wiring.network, parts.wiring.shared.health)),
     ),
     (
         Trigger::AddPartition,
-        Checked(|it, _| add_partition::strike(it.turns.rebalance, KeyMove::new(&it.wiring))),
+        Checked(|parts, _| add_partition::strike(parts.turns.rebalance, KeyMove::new(&parts.wiring))),
     ),
     (Trigger::Duplicate, Plain(|_| duplicate::strike())),
     (Trigger::Reorder, Plain(|_| reorder::strike())),
-    (Trigger::Rebalance, Plain(|it| rebalance::strike(it.turns.rebalance, it.wiring.shared.progress))),
+    (
+        Trigger::Rebalance,
+        Plain(|parts| rebalance::strike(parts.turns.rebalance, parts.wiring.shared.progress)),
+    ),
     (Trigger::CrashRelay, Plain(|_| crash::strike(Process::Relay))),
     (Trigger::CrashConsumer, Plain(|_| crash::strike(Process::Consumer))),
-    (Trigger::CutDatabase, Plain(|it| outage::cut(Link::Database, Links::new(&it.wiring)))),
-    (Trigger::RestoreDatabase, Plain(|it| outage::restore(Link::Database, Links::new(&it.wiring)))),
-    (Trigger::Poison, Checked(|it, _| poison::strike(&it.wiring.network))),
-    (Trigger::Redrive, Plain(|it| redrive::strike(it.turns.redrive, it.wiring.network, it.wiring.results))),
+    (Trigger::CutDatabase, Plain(|parts| outage::cut(Link::Database, Links::new(&parts.wiring)))),
+    (Trigger::RestoreDatabase, Plain(|parts| outage::restore(Link::Database, Links::new(&parts.wiring)))),
+    (Trigger::Poison, Checked(|parts, _| poison::strike(&parts.wiring.network))),
+    (
+        Trigger::Redrive,
+        Plain(|parts| redrive::strike(parts.turns.redrive, parts.wiring.network, parts.wiring.results)),
+    ),
     (
         Trigger::Repair,
-        Checked(|it, action| {
-            repair::strike(action, it.turns.repair, Repairer::new(&it.wiring, it.reader, it.audit, it.outbox))
+        Checked(|parts, action| {
+            let repairer = Repairer::new(&parts.wiring, parts.reader, parts.audit, parts.outbox);
+            repair::strike(action, parts.turns.repair, repairer)
         }),
     ),
     (
         Trigger::Replay,
-        Queried(|it, action| {
-            let replayer = Replayer::new(&it.wiring, it.reader, it.audit, it.outbox);
-            Box::pin(replay::strike(action, it.turns.repair, replayer))
+        Queried(|parts, action| {
+            let replayer = Replayer::new(&parts.wiring, parts.reader, parts.audit, parts.outbox);
+            Box::pin(replay::strike(action, parts.turns.repair, replayer))
         }),
     ),
     (
         Trigger::ReadBack,
-        Checked(|it, action| {
-            read_back::strike(action, it.turns.read_back, Buyer::new(&it.wiring, it.reader))
+        Checked(|parts, action| {
+            read_back::strike(action, parts.turns.read_back, Buyer::new(&parts.wiring, parts.reader))
         }),
     ),
     (
         Trigger::Restock,
-        Checked(|it, action| restock::strike(action, &it.wiring.shared.products, it.inventory)),
+        Checked(|parts, action| restock::strike(action, &parts.wiring.shared.products, parts.inventory)),
     ),
-    (Trigger::FlashSale, Checked(|it, action| sale::open(action, it.inventory, it.wiring.results))),
-    (Trigger::EndSale, Plain(|it| sale::end(it.wiring.shared.products))),
+    (Trigger::FlashSale, Checked(|parts, action| sale::open(action, parts.inventory, parts.wiring.results))),
+    (Trigger::EndSale, Plain(|parts| sale::end(parts.wiring.shared.products))),
     (Trigger::Reset, ByShop),
-    (Trigger::HoldWrites, Checked(|it, _| hold_writes::strike(&it.wiring, it.inventory))),
+    (Trigger::HoldWrites, Checked(|parts, _| hold_writes::strike(&parts.wiring, parts.inventory))),
     (Trigger::Step, ByRace),
     (Trigger::HoldDeclined, ByHolds),
     (Trigger::Hold, ByHolds),
@@ -143,6 +157,7 @@ const _: () = {
 /// The way in which a trigger starts.
 #[derive(Clone, Copy)]
 enum Start {
+    /// The trigger has nothing to check first.
     Plain(fn(Triggers) -> Strike),
     /// The trigger first checks the caller's values, or a limit.
     Checked(fn(Triggers, Action) -> Result<Strike, ShopError>),
@@ -167,8 +182,9 @@ struct Strike {
     announcement: String,
     /// Refuses the trigger while a link that it needs is down.
     check_links: fn(&Health) -> Result<(), ShopError>,
+    /// Whether the caller gets its response without waiting for the trigger's orders.
     takes_long: bool,
-    /// Every other trigger ends a race by hand.
+    /// Whether the trigger starts a race by hand. Every other trigger ends such a race.
     starts_race: bool,
     run: Box<dyn FnOnce(Press) -> Striking + Send>,
 }
@@ -212,6 +228,7 @@ impl Strike {
     }
 }
 
+/// The locks at which the triggers of one shop take turns.
 #[derive(Clone, Default)]
 struct Turns {
     /// The earliest start of the next slow consumer.
@@ -232,7 +249,7 @@ pub(crate) struct Triggers {
     places: Arc<Semaphore>,
     turns: Turns,
     wiring: Wiring,
-    orders: Arc<Storefront>,
+    storefront: Arc<Storefront>,
     inventory: Arc<Inventory>,
     outbox: Arc<Outbox>,
     held_orders: Arc<HeldOrders>,
@@ -245,7 +262,7 @@ pub(crate) struct Triggers {
 impl Triggers {
     pub(crate) fn new(
         wiring: &Wiring,
-        orders: Arc<Storefront>,
+        storefront: Arc<Storefront>,
         inventory: Arc<Inventory>,
         outbox: Arc<Outbox>,
         audit: Arc<Audit>,
@@ -258,7 +275,7 @@ impl Triggers {
             places,
             turns: Turns::default(),
             wiring: wiring.clone(),
-            orders,
+            storefront,
             inventory,
             outbox,
             held_orders: Arc::new(HeldOrders::new(wiring)),
@@ -280,9 +297,8 @@ impl Triggers {
 
     /// Accepts a trigger, and returns the number of its result. The shop is not idle again before its effects have settled.
     pub(crate) async fn start(&self, action: Action) -> Result<u64, ShopError> {
-        let Wiring { shared, observer, results, .. } = self.wiring.clone();
-        let Shared { engines, switches, feed, progress, health, tasks, .. } = shared;
-        check_settings(&action, &switches, &engines)?;
+        let Shared { engines, switches, tasks, .. } = &self.wiring.shared;
+        check_settings(&action, switches, engines)?;
         if let Some(number) = self.pass_to_race(&action).await? {
             return Ok(number);
         }
@@ -291,33 +307,39 @@ impl Triggers {
             Checked(strike) => strike(self.clone(), action.clone())?,
             Queried(strike) => {
                 let _place = self.take_place()?;
-                tasks
-                    .spawn(strike(self.clone(), action.clone()))
-                    .await
-                    .ok()
-                    .flatten()
-                    .ok_or_else(interrupted)??
+                let querying = tasks.spawn(strike(self.clone(), action.clone()));
+                let Ok(Some(queried)) = querying.await else { return Err(interrupted()) };
+                queried?
             }
             ByHolds => {
                 self.random_faults.make_way_for(&action);
-                return Holds::new(&self.wiring, self.orders.clone(), self.held_orders.clone())
-                    .act(action)
-                    .await;
+                let actions =
+                    HoldActions::new(&self.wiring, self.storefront.clone(), self.held_orders.clone());
+                return actions.act(action).await;
             }
             ByRace | ByShop => return Err(misrouted(&action)),
         };
+        self.launch(action, strike).await
+    }
+
+    /// Opens a trigger's result, and runs its strike in a task, which goes on even if the caller hangs up.
+    async fn launch(&self, action: Action, strike: Strike) -> Result<u64, ShopError> {
+        let Wiring { shared, observer, results, .. } = self.wiring.clone();
+        let Shared { feed, progress, health, races, tasks, .. } = shared;
         let place = self.take_place()?;
         self.random_faults.make_way_for(&action);
         (strike.check_links)(&health)?;
         if !strike.starts_race {
             // The audit cannot judge later orders while those of a race are open.
-            self.wiring.shared.races.interrupt("Another trigger ended the race.").await;
-            self.wiring.shared.races.forget_ended();
+            races.interrupt("Another trigger ended the race.").await;
+            races.forget_ended();
         }
-        let (kind, work) = (action.kind(), progress.work());
+
+        let kind = action.kind();
+        let work = progress.work();
         let number = observer.begin_trigger(&action, strike.announcement);
         self.random_faults.update();
-        let press = Press::new(&self.wiring, number, action, self.orders.clone(), self.audit.clone());
+        let press = Press::new(&self.wiring, number, action, self.storefront.clone(), self.audit.clone());
         let striking = (strike.run)(press);
         let task = tasks.spawn(async move {
             let done = striking.await;
@@ -325,10 +347,13 @@ impl Triggers {
                 feed.notice(NoticeKind::Fault, kind, format!("The trigger did not strike. {error}"));
             }
             results.finish(number, done.as_ref().err().map(ToString::to_string));
-            drop((place, work));
+            drop(place);
+            drop(work);
             done
         });
-        if strike.starts_race && self.wiring.shared.races.has_begun(number).await || strike.takes_long {
+
+        let has_race_begun = strike.starts_race && races.has_begun(number).await;
+        if has_race_begun || strike.takes_long {
             return Ok(number);
         }
         match timeout(FIRST_ORDER_WAIT_MAX, task).await {
@@ -342,10 +367,16 @@ impl Triggers {
         let races = &self.wiring.shared.races;
         match action {
             Action::Step { buyer } => races.step(*buyer).await.map(Some),
-            Action::Release {} => Ok(races.release().await.filter(|_| self.held_orders.held().is_empty())),
+            Action::Release {} => {
+                let Some(number) = races.release().await else { return Ok(None) };
+                // A release also ends the holds, and then gets a result of its own.
+                let has_holds = !self.held_orders.held().is_empty();
+                if has_holds { Ok(None) } else { Ok(Some(number)) }
+            }
             Action::Hold {} | Action::HoldDeclined {} | Action::Deliver { .. } => {
                 races.forget_ended();
-                races.check_unlocked().map(|()| None)
+                races.check_unlocked()?;
+                Ok(None)
             }
             _ => Ok(None),
         }
@@ -367,8 +398,10 @@ impl Triggers {
 
 /// Refuses a trigger that lacks a setting.
 fn check_settings(action: &Action, switches: &Switches, engines: &Engines) -> Result<(), ShopError> {
-    let need = action.needs(switches.protections(), &switches.traffic(), engines);
-    need.map_or(Ok(()), |need| Err(ShopError::NotNow(need.reason.into())))
+    match action.needs(switches.protections(), &switches.traffic(), engines) {
+        Some(need) => Err(ShopError::NotNow(need.reason.into())),
+        None => Ok(()),
+    }
 }
 
 /// The error for an action that has reached the code of another trigger.

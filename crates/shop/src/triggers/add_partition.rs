@@ -26,15 +26,16 @@ const EVENT_WAIT_MAX: Duration = Duration::from_secs(30);
 const EVENT_LOOK_EVERY: Duration = Duration::from_millis(10);
 /// A trace shows a key's hash as its partition among this many.
 const HASH_SCALE: u64 = 100;
+/// The version of the event "paid".
 const PAID: u8 = 2;
 
-pub(crate) fn strike(turn: Turn, key_move: KeyMove) -> Result<Strike, ShopError> {
+pub(super) fn strike(turn: Turn, key_move: KeyMove) -> Result<Strike, ShopError> {
     key_move.check()?;
     Ok(Strike::new("Partition added: keys move", |press| async move {
         let _alone = turn.lock().await;
         press.check_settings()?;
         key_move.check()?;
-        // Before a consumer is held back, because Kafka's rebalance needs them all.
+        // The partition is added before a consumer is held back, because Kafka's rebalance needs all consumers.
         let added = key_move.network.topic.add_partition().await;
         let partitions = added.map_err(|error| ShopError::Unavailable(error.into_sentence()))?;
         let moved = key_move.run(&press, partitions).await;
@@ -77,18 +78,23 @@ impl KeyMove {
         self.health.check_links()
     }
 
-    /// Places an order whose key moves to the last of `partitions`, and tells the publishers of that one between two events.
+    /// Places an order whose key moves to the new partition, which is the last of `partitions`. The publishers learn of
+    /// that partition between "paid" and "shipped".
     async fn run(&self, press: &Press, partitions: u64) -> Result<(), ShopError> {
-        let (request, to) = (press.request(None).await?, partitions - 1);
+        let request = press.request(None).await?;
+        let to = partitions - 1;
         let old_partition = |id| partition_of(&order_name(id), partitions - 1);
         // The partitions go to the consumers in turn, so two neighbours never have the same one.
         let changes_consumer =
             |id| partition_of(&order_name(id), partitions) == to && old_partition(id) + 1 == to;
         let id = self.progress.begin_where(None, changes_consumer);
+
+        // The old consumer stops after "placed", so "paid" waits in the old partition.
         let old_consumer = self.breakpoints.set(id, Point::AfterAck(1));
         let shipping = self.breakpoints.set(id, Point::BeforeVersion(LAST_VERSION));
-        press.orders.order(&PlannedOrder { id: Some(id), ..request }).await?;
+        press.storefront.order(&PlannedOrder { id: Some(id), ..request }).await?;
         self.until(|| old_consumer.is_reached() && self.is_paid_published(id)).await?;
+
         self.network.set_partitions(partitions);
         let hash = partition_of(&order_name(id), HASH_SCALE);
         self.journal.mark(id, Mark::KeyMoved { from: old_partition(id), to, hash }).await;

@@ -15,7 +15,7 @@ use crate::state::tasks::Tasks;
 use crate::traffic::customers::Customers;
 use crate::traffic::intake::{Intake, Queued};
 use crate::traffic::storefront::Storefront;
-use crate::triggers::random_faults::{OrderFault, RandomFaults};
+use crate::triggers::random_faults::{DrawnFault, RandomFaults};
 
 /// The loop wakes at most this often. At a higher rate, several customers arrive at once.
 const TICK_MIN: Duration = Duration::from_millis(2);
@@ -71,14 +71,14 @@ impl Background {
             orders_due += rate.min(orders_per_s()) * elapsed.as_secs_f64();
             while orders_due >= 1.0 {
                 let fault = self.random_faults.draw();
-                orders_due -= f64::from(fault.map_or(1, OrderFault::orders));
+                orders_due -= f64::from(fault.map_or(1, DrawnFault::orders));
                 self.arrive(fault);
             }
         }
     }
 
     /// Lets one customer arrive, unless a race pauses the traffic or too many orders wait.
-    fn arrive(self: &Arc<Self>, fault: Option<OrderFault>) {
+    fn arrive(self: &Arc<Self>, fault: Option<DrawnFault>) {
         if self.races.pauses_traffic() {
             return;
         }
@@ -91,7 +91,7 @@ impl Background {
     }
 
     /// Places one customer's order. The customer keeps the place in the queue until the order has its response.
-    async fn order(&self, fault: Option<OrderFault>, queued: Queued) {
+    async fn order(&self, fault: Option<DrawnFault>, queued: Queued) {
         // The journal counts refusals.
         let Ok(request) = self.storefront.background_request().await else { return };
         let Some(fault) = fault else { return self.customers.order(request, queued).await };

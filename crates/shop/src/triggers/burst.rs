@@ -18,7 +18,7 @@ use crate::traffic::storefront::PlannedOrder;
 /// A burst's wait between read and write is at least this, so that its overlap shows in the evidence.
 const BURST_PAYMENT_CHECK_MIN: Duration = Duration::from_millis(20);
 
-pub(crate) fn strike(
+pub(super) fn strike(
     action: Action,
     inventory: Arc<Inventory>,
     observer: Arc<Observer>,
@@ -46,8 +46,8 @@ pub(crate) fn strike(
         if matches!(press.protections().stock, Stock::Mutex | Stock::SingleWriter) {
             observer.tracer().draw_all(press.number);
         }
-        // Some are refused as sold out, which the journal counts.
-        let orders = join_all(requests.iter().map(|request| press.orders.place(request)));
+        // Some orders are refused as sold out, which the journal counts.
+        let orders = join_all(requests.iter().map(|request| press.storefront.place(request)));
         press.record_rise(&name, orders).await.map(drop)
     };
     Ok(Strike::new(format!("Burst: {clients} concurrent orders"), work).taking_long())

@@ -12,12 +12,12 @@ use crate::state::health::Health;
 
 pub(super) fn strike(network: &ShopNetwork, health: Arc<Health>) -> Result<Strike, ShopError> {
     network.check_room_for_dead_letters()?;
-    let strike =
-        Strike::new(format!("Carrier down: no shipment for {CARRIER_DOWN_S} s"), |press| async move {
-            // One order meets the outage, even without traffic.
-            let (_, placed) =
-                tokio::join!(health.stop_carrier(Duration::from_secs(CARRIER_DOWN_S)), press.aim(None));
-            placed.map(drop)
-        });
+    let announcement = format!("Carrier down: no shipment for {CARRIER_DOWN_S} s");
+    let strike = Strike::new(announcement, |press| async move {
+        let outage = health.stop_carrier(Duration::from_secs(CARRIER_DOWN_S));
+        // One order meets the outage, even without traffic.
+        let ((), placed) = tokio::join!(outage, press.aim(None));
+        placed.map(drop)
+    });
     Ok(strike.taking_long())
 }

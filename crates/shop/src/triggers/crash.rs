@@ -5,7 +5,7 @@ use model::shop::Process;
 use super::Strike;
 use crate::state::progress::TargetedFault;
 
-pub(crate) fn strike(target: Process) -> Strike {
+pub(super) fn strike(target: Process) -> Strike {
     let fault = match target {
         Process::Service => TargetedFault::CrashService,
         Process::Relay => TargetedFault::CrashRelay,

@@ -11,7 +11,7 @@ use crate::state::error::ShopError;
 use crate::state::limits::ORDERS_KEPT;
 
 /// An order whose events are on their way gets this long to settle.
-pub(crate) const SETTLE_WAIT_MAX: Duration = Duration::from_secs(2);
+pub(super) const SETTLE_WAIT_MAX: Duration = Duration::from_secs(2);
 /// The most rows of a check that are looked at: a whole history.
 const ROWS_MAX: u64 = ORDERS_KEPT as u64;
 
@@ -24,7 +24,7 @@ pub(super) struct Damage {
 }
 
 /// The orders that rows of a check belong to, in the rows' order. A row about a product has none.
-pub(crate) fn orders_of(rows: &[TableRow]) -> Vec<u64> {
+pub(super) fn orders_of(rows: &[TableRow]) -> Vec<u64> {
     rows.iter().filter_map(|row| order_of_row(ORDERS, row)).collect()
 }
 
@@ -37,8 +37,8 @@ pub(super) async fn find(kind: AnomalyKind, reader: &Reader, audit: &Audit) -> R
     let mut free = suspects.clone();
     // A buffered event will have its effects once the lost one before it is published again.
     if kind != AnomalyKind::LostEvents {
-        let buffered =
-            orders_of(&reader.rows("select order_id from buffer", &["order_id"], ROWS_MAX).await?.rows);
+        let buffer = reader.rows("select order_id from buffer", &["order_id"], ROWS_MAX).await?;
+        let buffered = orders_of(&buffer.rows);
         free.retain(|order| buffered.binary_search(order).is_err());
     }
     let reopened = audit.reopen(&free).await;

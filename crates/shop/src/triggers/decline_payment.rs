@@ -6,18 +6,14 @@ use super::Strike;
 use crate::observe::results::Results;
 use crate::state::progress::TargetedFault;
 use crate::traffic::inventory::Inventory;
-use crate::traffic::storefront::PlannedOrder;
 
-pub(crate) fn strike(inventory: Arc<Inventory>, results: Arc<Results>) -> Strike {
+pub(super) fn strike(inventory: Arc<Inventory>, results: Arc<Results>) -> Strike {
     Strike::new("Payment declined: an order is cancelled", |press| async move {
         let mut name = inventory.reserve_scarce().await;
         inventory.prepare_undamaged(&mut name).await?;
         results.show_stock(press.number, &name);
-        let request = press.request(Some(&name)).await?;
-        press
-            .orders
-            .order(&PlannedOrder { aim: Some(TargetedFault::DeclinePayment), ..request })
-            .await
-            .map(drop)
+        let mut request = press.request(Some(&name)).await?;
+        request.aim = Some(TargetedFault::DeclinePayment);
+        press.storefront.order(&request).await.map(drop)
     })
 }

@@ -3,6 +3,6 @@
 use super::Strike;
 use crate::state::progress::TargetedFault;
 
-pub(crate) fn strike() -> Strike {
+pub(super) fn strike() -> Strike {
     Strike::aiming("Duplicate: an event is delivered twice", TargetedFault::Duplicate)
 }

@@ -32,14 +32,14 @@ pub(crate) struct HeldOrders {
 }
 
 impl HeldOrders {
-    pub(crate) fn new(wiring: &Wiring) -> Self {
+    pub(super) fn new(wiring: &Wiring) -> Self {
         let Wiring { shared, network, observer, results, .. } = wiring.clone();
         let Shared { feed, .. } = shared;
         Self { network, observer, results, feed }
     }
 
     /// Starts a hold, and returns the number of its result.
-    pub(crate) fn begin_hold(&self) -> Result<u64, ShopError> {
+    pub(super) fn begin_hold(&self) -> Result<u64, ShopError> {
         let mut held = self.held();
         if held.is_full() {
             return Err(ShopError::NotNow(format!(
@@ -58,8 +58,8 @@ impl HeldOrders {
     }
 
     /// Sends a held event to its consumer, and returns the number of its hold.
-    pub(crate) fn deliver_held(&self, event: &str, keep: bool) -> Result<(u64, Handled), ShopError> {
-        // Under the lock, so that deliveries reach the consumer in the order in which they were taken.
+    pub(super) fn deliver_held(&self, event: &str, keep: bool) -> Result<(u64, Handled), ShopError> {
+        // The lock is kept to the end, so that deliveries reach the consumer in the order in which they were taken.
         let mut held = self.held();
         let Taken { action, delivery, was_last } =
             held.take(event, keep, Instant::now()).map_err(ShopError::NotNow)?;
@@ -70,17 +70,15 @@ impl HeldOrders {
     }
 
     /// Ends all holds. Returns the number of the result, and a signal for each event.
-    pub(crate) fn release_held(&self) -> (u64, Vec<Handled>) {
+    pub(super) fn release_held(&self) -> (u64, Vec<Handled>) {
         let mut held = self.held();
-        let (number, mut handled) = (
-            self.observer.begin_trigger(&Action::Release {}, "Release of the held events".into()),
-            Vec::new(),
-        );
+        let number = self.observer.begin_trigger(&Action::Release {}, "Release of the held events".into());
+        let mut handled = Vec::new();
         for hold in held.release() {
             self.results.add(number, hold.order);
-            handled.extend(
-                hold.deliveries.into_iter().map(|delivery| self.network.deliver_held(delivery, false)),
-            );
+            for delivery in hold.deliveries {
+                handled.push(self.network.deliver_held(delivery, false));
+            }
             self.results.resume_hold(hold.action, true);
         }
         self.results.finish(number, None);

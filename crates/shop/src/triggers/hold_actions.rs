@@ -1,4 +1,6 @@
-//! Holds an order's events, and delivers them when the user says so.
+//! Carries out the actions `hold`, `deliver` and `release`, and lets their caller wait for the effect.
+//!
+//! The holds themselves outlast these calls. [`HeldOrders`] begins and ends them, and never waits.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,8 +28,8 @@ const HANDLING_WAIT_MAX: Duration = Duration::from_secs(20);
 
 /// Carries out the actions on held events.
 #[derive(Clone)]
-pub(super) struct Holds {
-    orders: Arc<Storefront>,
+pub(super) struct HoldActions {
+    storefront: Arc<Storefront>,
     held_orders: Arc<HeldOrders>,
     health: Arc<Health>,
     progress: Arc<Progress>,
@@ -36,18 +38,18 @@ pub(super) struct Holds {
     tasks: Tasks,
 }
 
-impl Holds {
-    pub(super) fn new(wiring: &Wiring, orders: Arc<Storefront>, held_orders: Arc<HeldOrders>) -> Self {
+impl HoldActions {
+    pub(super) fn new(wiring: &Wiring, storefront: Arc<Storefront>, held_orders: Arc<HeldOrders>) -> Self {
         let Wiring { shared, observer, results, .. } = wiring.clone();
         let Shared { health, progress, tasks, .. } = shared;
-        Self { orders, held_orders, health, progress, observer, results, tasks }
+        Self { storefront, held_orders, health, progress, observer, results, tasks }
     }
 
     /// Runs a `hold`, a `deliver` or a `release` to its end, even if the caller hangs up.
     pub(super) async fn act(self, action: Action) -> Result<u64, ShopError> {
         let acting = self.tasks.clone().spawn(async move {
             let number = self.carry_out(action).await?;
-            // So that the trace has the delivery when the call returns.
+            // The caller may read the order's trace next, which must then show the delivery.
             self.observer.catch_up().await;
             Ok(number)
         });
@@ -63,26 +65,21 @@ impl Holds {
             Action::Hold {} => self.hold(TargetedFault::Hold).await,
             Action::HoldDeclined {} => self.hold(TargetedFault::DeclinePayment).await,
             Action::Deliver { event, keep } => self.deliver(&event, keep).await,
-            _ => {
-                let (number, handled) = self.held_orders.release_held();
-                // In an outage they are handled after it, which the result shows.
-                if self.health.check_links().is_ok() {
-                    let _ = timeout(HANDLING_WAIT_MAX, join_all(handled)).await;
-                }
-                Ok(number)
-            }
+            _ => Ok(self.release().await),
         }
     }
 
+    /// Places an order whose events are held, and waits until they have arrived.
     async fn hold(&self, fault: TargetedFault) -> Result<u64, ShopError> {
         self.health.check_links()?;
         let number = self.held_orders.begin_hold()?;
         if fault == TargetedFault::DeclinePayment {
             self.held_orders.held().expect_cancellation(number);
         }
-        let (Self { orders, held_orders, results, .. }, work) = (self.clone(), self.progress.work());
+        let Self { storefront, held_orders, results, .. } = self.clone();
+        let work = self.progress.work();
         let placing = self.tasks.spawn(async move {
-            let placed = orders.aim(number, Some(fault)).await;
+            let placed = storefront.aim(number, Some(fault)).await;
             if placed.is_err() {
                 held_orders.held().cancel(number);
             }
@@ -102,6 +99,17 @@ impl Holds {
         timeout(ARRIVAL_WAIT_MAX, filled).await.unwrap_or(Ok(number))
     }
 
+    /// Delivers all held events, and waits until the consumers have handled them.
+    async fn release(&self) -> u64 {
+        let (number, handled) = self.held_orders.release_held();
+        // During an outage the caller does not wait. The events are handled afterwards, which the result shows.
+        if self.health.check_links().is_ok() {
+            let _ = timeout(HANDLING_WAIT_MAX, join_all(handled)).await;
+        }
+        number
+    }
+
+    /// Delivers one held event, and waits until a consumer has handled it. With `keep`, a copy stays held.
     async fn deliver(&self, event: &str, keep: bool) -> Result<u64, ShopError> {
         self.health.check_links()?;
         let (action, handled) = self.held_orders.deliver_held(event, keep)?;

@@ -16,9 +16,10 @@ const HOT_PRODUCT: &str = "camera";
 /// Each order takes its writer at least this long, so that the backlog can be seen.
 const PAYMENT_CHECK_MIN: Duration = Duration::from_millis(50);
 
-pub(crate) fn strike(turn: Turn, inventory: Arc<Inventory>, observer: Arc<Observer>) -> Strike {
+pub(super) fn strike(turn: Turn, inventory: Arc<Inventory>, observer: Arc<Observer>) -> Strike {
     let hot = (0..HOT_KEY_ORDERS).map(|_| HOT_PRODUCT);
-    let products: Vec<_> = hot.chain((0..WRITERS).filter_map(cold_product)).collect();
+    let cold = (0..WRITERS).filter_map(cold_product);
+    let products: Vec<_> = hot.chain(cold).collect();
     Strike::new(format!("Hot key: {HOT_KEY_ORDERS} orders for {HOT_PRODUCT}"), |press| async move {
         let _alone = turn.lock().await;
         press.check_settings()?;
@@ -26,14 +27,12 @@ pub(crate) fn strike(turn: Turn, inventory: Arc<Inventory>, observer: Arc<Observ
         for product in products {
             inventory.regular_product(product).await?;
             let request = press.request(Some(product)).await?;
-            requests.push(PlannedOrder {
-                payment_check: request.payment_check.max(PAYMENT_CHECK_MIN),
-                ..request
-            });
+            let payment_check = request.payment_check.max(PAYMENT_CHECK_MIN);
+            requests.push(PlannedOrder { payment_check, ..request });
         }
         observer.tracer().draw_all(press.number);
         // A full writer refuses some, which the journal counts.
-        let orders = join_all(requests.iter().map(|request| press.orders.order(request)));
+        let orders = join_all(requests.iter().map(|request| press.storefront.order(request)));
         // A switch can take the writer away while the orders wait, and they may then lose updates.
         press.record_rise(HOT_PRODUCT, orders).await.map(drop)
     })

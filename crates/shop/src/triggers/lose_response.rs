@@ -11,18 +11,18 @@ use crate::traffic::storefront::{PlannedOrder, Storefront};
 pub(super) fn strike(journal: Arc<Journal>) -> Strike {
     Strike::new("Response lost; the customer retries", |press| async move {
         let request = press.request(None).await?;
-        order_unanswered(&press.orders, &journal, &request).await?;
-        press.orders.order(&request).await.map(drop)
+        order_unanswered(&press.storefront, &journal, &request).await?;
+        press.storefront.order(&request).await.map(drop)
     })
 }
 
 /// Places an order, and loses its response.
-pub(crate) async fn order_unanswered(
-    orders: &Arc<Storefront>,
+pub(super) async fn order_unanswered(
+    storefront: &Arc<Storefront>,
     journal: &Journal,
     request: &PlannedOrder,
 ) -> Result<(), ShopError> {
-    let first = orders.order(request).await?;
+    let first = storefront.order(request).await?;
     journal.mark(first.id, Mark::ResponseLost).await;
     Ok(())
 }

@@ -11,7 +11,7 @@ use crate::state::progress::Progress;
 use crate::traffic::inventory::Inventory;
 use crate::traffic::storefront::{PlannedOrder, Storefront};
 
-pub(crate) fn strike(
+pub(super) fn strike(
     inventory: Arc<Inventory>,
     progress: Arc<Progress>,
     breakpoints: Arc<Breakpoints>,
@@ -22,23 +22,31 @@ pub(crate) fn strike(
         let product = inventory.prepare_scarce(&mut name).await?;
         let _no_restock = product.orders.read().await;
         let requests = [press.request(Some(&name)).await?, press.request(Some(&name)).await?];
-        press.record_rise(&name, race(&press.orders, &progress, &breakpoints, requests)).await?
+        let racing = race(&press.storefront, &progress, &breakpoints, requests);
+        press.record_rise(&name, racing).await?
     })
     .taking_long()
 }
 
-/// Both orders start at once, so that no switch comes between them.
+/// Places two orders. The successor asks for the lease once the holder is paused, and the holder goes on when the
+/// successor has its response. Both orders start at once, so that no switch comes between them.
 async fn race(
-    orders: &Arc<Storefront>,
+    storefront: &Arc<Storefront>,
     progress: &Progress,
     breakpoints: &Breakpoints,
     [mut holder, mut successor]: [PlannedOrder; 2],
 ) -> Result<(), ShopError> {
-    let pause = breakpoints.set(*holder.id.insert(progress.begin(None)), Point::AfterLeasedRead);
-    let start = breakpoints.set(*successor.id.insert(progress.begin(None)), Point::BeforeLease);
+    let holder_id = progress.begin(None);
+    holder.id = Some(holder_id);
+    let pause = breakpoints.set(holder_id, Point::AfterLeasedRead);
+
+    let successor_id = progress.begin(None);
+    successor.id = Some(successor_id);
+    let start = breakpoints.set(successor_id, Point::BeforeLease);
+
     let holder_ended = Notify::new();
     let first = async {
-        let placed = orders.place(&holder).await;
+        let placed = storefront.place(&holder).await;
         holder_ended.notify_one();
         placed
     };
@@ -50,7 +58,7 @@ async fn race(
             }
             drop(start);
         };
-        let (placed, ()) = tokio::join!(orders.place(&successor), start_in_pause);
+        let (placed, ()) = tokio::join!(storefront.place(&successor), start_in_pause);
         drop(pause);
         placed
     };

@@ -8,7 +8,7 @@ use crate::state::error::ShopError;
 use crate::state::progress::TargetedFault;
 use crate::state::schema::LAST_VERSION;
 
-pub(crate) fn strike(network: &ShopNetwork) -> Result<Strike, ShopError> {
+pub(super) fn strike(network: &ShopNetwork) -> Result<Strike, ShopError> {
     network.check_room_for_dead_letters()?;
     Ok(Strike::new("Poison message", |press| async move {
         // The cost of the buffer shows only if another event follows the dead letter.

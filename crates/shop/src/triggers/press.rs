@@ -21,7 +21,7 @@ pub(super) struct Press {
     /// The number of the trigger's result.
     pub number: u64,
     action: Action,
-    pub orders: Arc<Storefront>,
+    pub storefront: Arc<Storefront>,
     audit: Arc<Audit>,
     engines: Engines,
     switches: Arc<Switches>,
@@ -33,12 +33,12 @@ impl Press {
         wiring: &Wiring,
         number: u64,
         action: Action,
-        orders: Arc<Storefront>,
+        storefront: Arc<Storefront>,
         audit: Arc<Audit>,
     ) -> Self {
         let Wiring { shared, results, .. } = wiring.clone();
         let Shared { engines, switches, .. } = shared;
-        Self { number, action, orders, audit, engines, switches, results }
+        Self { number, action, storefront, audit, engines, switches, results }
     }
 
     pub(super) fn protections(&self) -> Protections {
@@ -46,33 +46,34 @@ impl Press {
     }
 
     /// Refuses a trigger that has lost a setting while it waited for its turn.
-    pub(crate) fn check_settings(&self) -> Result<(), ShopError> {
+    pub(super) fn check_settings(&self) -> Result<(), ShopError> {
         check_settings(&self.action, &self.switches, &self.engines)
     }
 
     /// Places one order with a fault aimed at it, and returns the order's id.
     pub(super) async fn aim(&self, fault: Option<TargetedFault>) -> Result<u64, ShopError> {
-        self.orders.aim(self.number, fault).await
+        self.storefront.aim(self.number, fault).await
     }
 
     /// A request of this trigger, for one product or for any regular one.
     pub(super) async fn request(&self, product: Option<&str>) -> Result<PlannedOrder, ShopError> {
-        Ok(PlannedOrder { action: Some(self.number), ..self.orders.own_request(product).await? })
+        let request = self.storefront.own_request(product).await?;
+        Ok(PlannedOrder { action: Some(self.number), ..request })
     }
 
     /// Stores the stock of one product, or of all, in the result.
-    pub(crate) async fn record_stock(&self, product: Option<&str>) -> Result<(), ShopError> {
+    pub(super) async fn record_stock(&self, product: Option<&str>) -> Result<(), ShopError> {
         self.results.record_stock(&self.audit, self.number, product, None).await
     }
 
-    /// Runs `orders`, and stores the product's row and its new anomalies in the result before anything else changes them.
-    pub(crate) async fn record_rise<F: Future>(
+    /// Runs `placing`, and stores the product's row and its new anomalies in the result before anything else changes them.
+    pub(super) async fn record_rise<F: Future>(
         &self,
         product: &str,
-        orders: F,
+        placing: F,
     ) -> Result<F::Output, ShopError> {
         let before = self.audit.stock_level(product).await?;
-        let outcome = orders.await;
+        let outcome = placing.await;
         while self.results.record_stock(&self.audit, self.number, Some(product), Some(before)).await.is_err()
         {
             sleep(RECONNECT_EVERY).await;

@@ -9,9 +9,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::shop::{Action, Link};
+use model::spec::dice::NamedRng;
+use uuid::Uuid;
 
 use self::cuts::Cuts;
-use self::drawn_faults::OrderFaults;
+use self::drawn_faults::DrawnFaults;
 use crate::faults::wiring::Wiring;
 use crate::observe::audit::Audit;
 use crate::observe::results::Results;
@@ -22,7 +24,7 @@ use crate::state::switches::Switches;
 use crate::state::tempo::Tempo;
 use crate::traffic::storefront::{PlannedOrder, Storefront};
 
-pub(crate) use self::drawn_faults::OrderFault;
+pub(super) use self::drawn_faults::DrawnFault;
 
 /// No cut begins this soon after a press. From then on, the trigger's open result keeps cuts away.
 const CALM_AFTER_PRESS: Duration = Duration::from_secs(2);
@@ -41,19 +43,19 @@ enum Rest {
 /// The random faults of one shop.
 pub(crate) struct RandomFaults {
     cuts: Cuts,
-    order_faults: OrderFaults,
+    drawn_faults: DrawnFaults,
     switches: Arc<Switches>,
     results: Arc<Results>,
     health: Arc<Health>,
 }
 
 impl RandomFaults {
-    pub(crate) fn new(wiring: &Wiring, orders: Arc<Storefront>, audit: Arc<Audit>) -> Self {
+    pub(crate) fn new(wiring: &Wiring, storefront: Arc<Storefront>, audit: Arc<Audit>) -> Self {
         let Wiring { shared, results, .. } = wiring.clone();
         let Shared { switches, health, .. } = shared;
         Self {
             cuts: Cuts::new(wiring, audit),
-            order_faults: OrderFaults::new(wiring, orders),
+            drawn_faults: DrawnFaults::new(wiring, storefront),
             switches,
             results,
             health,
@@ -71,7 +73,7 @@ impl RandomFaults {
     /// Begins or ends a cut if that is due. During a rest, the faults that have not struck yet are withdrawn.
     pub(crate) fn update(&self) {
         let Some(rest) = self.rest() else { return self.cuts.advance() };
-        self.order_faults.withdraw();
+        self.drawn_faults.withdraw();
         match rest {
             Rest::SwitchedOff | Rest::NoTraffic => self.cuts.restart(),
             Rest::Trigger => self.cuts.suspend_for(CALM_AFTER_REST),
@@ -79,7 +81,7 @@ impl RandomFaults {
     }
 
     /// Ends a random cut, which would delay or lose the events of a trigger. The user's own cut takes it over instead.
-    pub(crate) fn make_way_for(&self, action: &Action) {
+    pub(super) fn make_way_for(&self, action: &Action) {
         if *action == (Action::Cut { target: Link::Broker }) {
             self.cuts.hand_over();
         }
@@ -92,13 +94,13 @@ impl RandomFaults {
     }
 
     /// The fault for the next background order, if it gets one.
-    pub(crate) fn draw(&self) -> Option<OrderFault> {
-        if self.rest().is_some() { None } else { self.order_faults.draw() }
+    pub(super) fn draw(&self) -> Option<DrawnFault> {
+        if self.rest().is_some() { None } else { self.drawn_faults.draw() }
     }
 
     /// Places a background order with the fault that was drawn for it.
-    pub(crate) async fn strike(&self, fault: OrderFault, request: PlannedOrder) -> Result<(), ShopError> {
-        self.order_faults.strike(fault, request).await
+    pub(super) async fn strike(&self, fault: DrawnFault, request: PlannedOrder) -> Result<(), ShopError> {
+        self.drawn_faults.strike(fault, request).await
     }
 
     /// The sentence that says why no fault strikes although random faults are on.
@@ -110,6 +112,7 @@ impl RandomFaults {
         }
     }
 
+    /// Why no random fault may strike now, or `None` if one may.
     fn rest(&self) -> Option<Rest> {
         if !self.switches.traffic().random_faults {
             return Some(Rest::SwitchedOff);
@@ -121,11 +124,12 @@ impl RandomFaults {
         let has_own_outage = !down.cut.is_empty() && !is_cut_random;
         let has_trigger =
             self.results.has_open(|result| result.ongoing || result.trigger.description().strikes_traffic);
-        (has_own_outage || has_trigger).then_some(Rest::Trigger)
+        if has_own_outage || has_trigger { Some(Rest::Trigger) } else { None }
     }
 }
 
 /// A random number below `bound`. The last bits of a version 7 UUID are random.
 fn random_below(bound: u64) -> u64 {
-    model::spec::dice::NamedRng::new(uuid::Uuid::now_v7().as_u64_pair().1).below(&[], bound)
+    let (_, seed) = Uuid::now_v7().as_u64_pair();
+    NamedRng::new(seed).below(&[], bound)
 }

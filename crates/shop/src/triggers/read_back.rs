@@ -21,13 +21,14 @@ use crate::state::progress::Progress;
 use crate::state::shared::Shared;
 use crate::traffic::storefront::PlannedOrder;
 
+/// The version of an order's first event.
 const PLACED: u64 = 1;
 /// The simulated lag: the consumer goes on this long after a waiting read has begun.
 const LAG: Duration = Duration::from_millis(300);
 /// The buyer reads after this long, even if the event has not reached its consumer.
 const DELIVERY_WAIT_MAX: Duration = Duration::from_secs(5);
 
-pub(crate) fn strike(action: Action, turn: Turn, buyer: Buyer) -> Result<Strike, ShopError> {
+pub(super) fn strike(action: Action, turn: Turn, buyer: Buyer) -> Result<Strike, ShopError> {
     let Action::ReadBack { wait, outage } = action else { return Err(misrouted(&action)) };
     let work = move |press: Press| async move {
         let _alone = turn.lock().await;
@@ -39,7 +40,9 @@ pub(crate) fn strike(action: Action, turn: Turn, buyer: Buyer) -> Result<Strike,
             // A trigger may have cut the link meanwhile.
             buyer.network.set_cut(buyer.health.is_cut(Link::Broker));
         }
-        outcome.map(|outcome| buyer.results.report(press.number, |result| result.read = Some(outcome)))
+        let outcome = outcome?;
+        buyer.results.report(press.number, |result| result.read = Some(outcome));
+        Ok(())
     };
     Ok(Strike::new("Read back: a buyer looks for a new order", work).needing_both_links().taking_long())
 }
@@ -62,6 +65,7 @@ impl Buyer {
         Self { reader, network, health, progress, breakpoints, journal, results }
     }
 
+    /// Places an order, holds back the consumer of its first event, and looks for the order in the view.
     async fn order_and_read(
         &self,
         press: &Press,
@@ -72,12 +76,13 @@ impl Buyer {
         let id = self.progress.begin(None);
         let consumer = self.breakpoints.set(id, Point::BeforeHandling(PLACED));
         let _payment = self.breakpoints.set(id, Point::BeforeVersion(PLACED + 1));
-        press.orders.order(&PlannedOrder { id: Some(id), ..request }).await?;
+        press.storefront.order(&PlannedOrder { id: Some(id), ..request }).await?;
         if !is_cut {
             let _ = timeout(DELIVERY_WAIT_MAX, consumer.reached()).await;
         }
 
-        let (began, min_version) = (Instant::now(), waits.then_some(PLACED));
+        let began = Instant::now();
+        let min_version = waits.then_some(PLACED);
         let record = |mark| self.journal.mark_statement(id, mark, select_view(id, min_version).sql);
         let outcome = match self.reader.look(id, min_version).await? {
             Some(_) => ReadOutcome::Found,

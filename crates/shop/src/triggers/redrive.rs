@@ -11,7 +11,7 @@ use crate::observe::results::Results;
 use crate::state::error::ShopError;
 use crate::state::schema::order_of;
 
-pub(crate) fn strike(turn: Turn, network: Arc<ShopNetwork>, results: Arc<Results>) -> Strike {
+pub(super) fn strike(turn: Turn, network: Arc<ShopNetwork>, results: Arc<Results>) -> Strike {
     Strike::new("Redrive of the dead letters", |press| async move {
         let _alone = turn.lock().await;
         let unavailable = |error: BackendError| ShopError::Unavailable(error.into_sentence());

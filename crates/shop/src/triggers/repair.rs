@@ -33,14 +33,14 @@ const PRODUCT_WAIT_MAX: Duration = Duration::from_secs(20);
 /// How long a repair waits for its effect before it reads the rows again.
 const EFFECT_WAIT_MAX: Duration = Duration::from_secs(20);
 
-pub(crate) fn strike(action: Action, turn: Turn, repairer: Repairer) -> Result<Strike, ShopError> {
+pub(super) fn strike(action: Action, turn: Turn, repairer: Repairer) -> Result<Strike, ShopError> {
     let Action::Repair { anomaly } = action else { return Err(misrouted(&action)) };
     let sql = anomaly.remedy().map_err(|reason| ShopError::NotNow(reason.into()))?;
-    let strike =
-        Strike::new(format!("Repair of {}", anomaly.name().replace('_', " ")), move |press| async move {
-            let _alone = turn.lock().await;
-            repairer.run(press.number, anomaly, sql).await
-        });
+    let announcement = format!("Repair of {}", anomaly.name().replace('_', " "));
+    let strike = Strike::new(announcement, move |press| async move {
+        let _alone = turn.lock().await;
+        repairer.run(press.number, anomaly, sql).await
+    });
     Ok(if anomaly == AnomalyKind::LostEvents { strike.needing_both_links() } else { strike })
 }
 
@@ -70,9 +70,10 @@ impl Repairer {
         if let Some(Value::Text(product)) = rows.first().and_then(|row| row.get("product")) {
             self.results.show_stock(action, product);
         }
-        let (columns, shown) = (kind.check().columns, &rows[..rows.len().min(SHOWN_MAX)]);
-        let mut repair =
-            Repair { skipped, before: self.effect(sql.effect, shown).await?, ..Repair::default() };
+        let columns = kind.check().columns;
+        let shown = &rows[..rows.len().min(SHOWN_MAX)];
+        let before = self.effect(sql.effect, shown).await?;
+        let mut repair = Repair { skipped, before, ..Repair::default() };
 
         let batch_size = if columns.contains(&"product") { 1 } else { BATCH_MAX };
         for batch in rows.chunks(batch_size) {
@@ -103,8 +104,9 @@ impl Repairer {
     /// Whether the switches allow this damage. A lost event also leaves a view behind, or strands a unit.
     fn has_cause(&self, kind: AnomalyKind) -> bool {
         let protections = self.switches.protections();
-        !self.switches.traffic().is_protected(protections, kind.protection())
-            || kind != AnomalyKind::LostUpdates && !protections.is_on(Protection::Publishing)
+        let is_protected = self.switches.traffic().is_protected(protections, kind.protection());
+        let follows_from_lost_events = kind != AnomalyKind::LostUpdates;
+        !is_protected || (follows_from_lost_events && !protections.is_on(Protection::Publishing))
     }
 
     async fn commit(&self, statements: &[String]) -> Result<Vec<Record>, ShopError> {
@@ -130,11 +132,12 @@ impl Repairer {
         if orders_of(batch).is_empty() {
             return Ok(());
         }
-        for order in
-            self.inspector.run(query(fill(COMPLETE, "order_id", batch), [])).await.map_err(unavailable)?
-        {
-            (1..=count(&order, "version"))
-                .for_each(|version| self.progress.reached(count(&order, "id"), version));
+        let select = query(fill(COMPLETE, "order_id", batch), []);
+        let complete = self.inspector.run(select).await.map_err(unavailable)?;
+        for order in complete {
+            for version in 1..=count(&order, "version") {
+                self.progress.reached(count(&order, "id"), version);
+            }
         }
         Ok(())
     }
@@ -143,25 +146,28 @@ impl Repairer {
     fn follow_events(&self, rows: &[Record]) {
         let mut oldest = BTreeMap::new();
         for row in rows {
-            let (Some(order), version) = (order_of(row.text("key")), count(row, "revision")) else {
-                continue;
-            };
+            let Some(order) = order_of(row.text("key")) else { continue };
+            let version = count(row, "revision");
             self.progress.queued(order, version, self.feed.now_ms());
             let first = oldest.entry(order).or_insert(version);
             *first = version.min(*first);
         }
         // The view is past the versions before these, so they no longer count as missing.
         for (order, first) in oldest {
-            (1..first).for_each(|version| self.progress.reached(order, version));
+            for version in 1..first {
+                self.progress.reached(order, version);
+            }
         }
         self.outbox.wake_relay();
     }
 
+    /// Reads the rows that show a repair's effect on these rows of a check.
     async fn effect(&self, effect: Query, rows: &[TableRow]) -> Result<Rows, ShopError> {
         if rows.is_empty() {
             return Ok(Rows::default());
         }
-        self.reader.rows(&fill(effect.sql, effect.columns[0], rows), effect.columns, SHOWN_MAX as u64).await
+        let select = fill(effect.sql, effect.columns[0], rows);
+        self.reader.rows(&select, effect.columns, SHOWN_MAX as u64).await
     }
 }
 
@@ -169,7 +175,8 @@ impl Repairer {
 fn fill(template: &str, key: &str, rows: &[TableRow]) -> String {
     let keys: Vec<String> = rows.iter().filter_map(|row| row.get(key)).map(Value::to_string).collect();
     let mut sql = template.replace(":keys", &keys.join(", "));
-    for (column, value) in rows.first().into_iter().flatten() {
+    let Some(first_row) = rows.first() else { return sql };
+    for (column, value) in first_row {
         for name in [format!(":{column}"), format!(":'{column}'")] {
             sql = sql.replace(&name, &value.to_string());
         }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use lab_runner::backends::store::Custom;
+use model::journal::event::Record;
 use model::shop::{Action, AnomalyKind, Ordering, REPLAY_ORDERS_MAX, ReplayTarget};
 use model::spec::names::{SENT, WAITS};
 
@@ -25,13 +26,15 @@ use crate::state::schema::{LAST_VERSION, count, event, event_id, order_of, query
 use crate::state::shared::Shared;
 use crate::state::validation::invalid;
 
-pub(crate) async fn strike(action: Action, turn: Turn, replayer: Replayer) -> Result<Strike, ShopError> {
+pub(super) async fn strike(action: Action, turn: Turn, replayer: Replayer) -> Result<Strike, ShopError> {
     let Action::Replay { into, order_id } = action else { return Err(misrouted(&action)) };
     replayer.health.check_database()?;
     let alone = turn.lock_owned().await;
     let (wanted, reopened) = replayer.choose(order_id).await?;
     let mut orders = replayer.with_events(&wanted).await?;
-    if let (Some(order), true) = (wanted.first(), orders.is_empty()) {
+    if let Some(order) = wanted.first()
+        && orders.is_empty()
+    {
         return Err(ShopError::NotNow(format!(
             "The events of order {order} were never stored, because the outbox was off. Repair stale_views instead."
         )));
@@ -39,7 +42,8 @@ pub(crate) async fn strike(action: Action, turn: Turn, replayer: Replayer) -> Re
     let is_truncated = orders.len() > REPLAY_ORDERS_MAX;
     orders.truncate(REPLAY_ORDERS_MAX);
     let strike = Strike::new(format!("Replay into the {}", into.name()), move |press| async move {
-        let _held = (reopened, alone);
+        // Both guards move into the task, and last until the replay has ended.
+        let _guards = (reopened, alone);
         replayer.results.hand_over(press.number, &orders);
         replayer.results.report(press.number, |result| result.truncated = is_truncated);
         for order in orders {
@@ -96,7 +100,7 @@ impl Replayer {
         }
     }
 
-    /// The first of these orders that have rows in the outbox: more than one replay takes, if there are that many.
+    /// Those of these orders that have rows in the outbox. The search stops once it has found more than one replay takes.
     async fn with_events(&self, orders: &[u64]) -> Result<Vec<u64>, ShopError> {
         let mut found = Vec::new();
         for orders in orders.chunks(REPLAY_ORDERS_MAX) {
@@ -133,19 +137,14 @@ impl Replayer {
             let upsert = version_check::upsert(order, &event, Ordering::VersionCheck);
             let written = self.inspector.run(upsert.clone()).await.map_err(unavailable)?;
             let from = written.first().map(|view| count(view, "previous_version"));
-            self.journal
-                .mark_statement(order, Mark::Projected { version: event.version, from }, upsert.sql)
-                .await;
+            let mark = Mark::Projected { version: event.version, from };
+            self.journal.mark_statement(order, mark, upsert.sql).await;
         }
         Ok(())
     }
 
     /// Runs a replay's first statement. The mark comes first, because the relay may publish the rows at once.
-    async fn begin(
-        &self,
-        order: u64,
-        statement: Custom,
-    ) -> Result<Vec<model::journal::event::Record>, ShopError> {
+    async fn begin(&self, order: u64, statement: Custom) -> Result<Vec<Record>, ShopError> {
         self.journal.mark_statement(order, Mark::ReplayBegan, statement.sql.clone()).await;
         self.inspector.run(statement).await.map_err(unavailable)
     }
@@ -153,7 +152,11 @@ impl Replayer {
 
 /// The ids that the events of these orders can have, as a list in SQL.
 fn event_ids(orders: &[u64]) -> String {
-    let of_order =
-        |&order: &u64| (1..=LAST_VERSION).map(move |version| format!("'{}'", event_id(order, version)));
-    orders.iter().flat_map(of_order).collect::<Vec<_>>().join(", ")
+    let mut ids = Vec::new();
+    for &order in orders {
+        for version in 1..=LAST_VERSION {
+            ids.push(format!("'{}'", event_id(order, version)));
+        }
+    }
+    ids.join(", ")
 }

@@ -12,7 +12,7 @@ use crate::traffic::inventory::Inventory;
 
 const RESTOCK_DEFAULT: u64 = 100;
 
-pub(crate) fn strike(
+pub(super) fn strike(
     action: Action,
     products: &Products,
     inventory: Arc<Inventory>,

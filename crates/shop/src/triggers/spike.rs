@@ -10,7 +10,9 @@ use crate::traffic::customers::Customers;
 
 pub(super) fn strike(customers: Arc<Customers>) -> Strike {
     Strike::new(format!("Spike: {SPIKE_CUSTOMERS} more customers at once"), |press| async move {
-        join_all((0..SPIKE_CUSTOMERS).map(|_| customers.add(press.number))).await.into_iter().collect()
+        let arrivals = (0..SPIKE_CUSTOMERS).map(|_| customers.add(press.number));
+        let outcomes = join_all(arrivals).await;
+        outcomes.into_iter().collect()
     })
     .taking_long()
 }

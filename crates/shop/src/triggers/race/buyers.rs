@@ -49,12 +49,14 @@ impl<'a> HeldBuyer<'a> {
             _ => attempt(1).to_vec(),
         };
         let stops = points.into_iter().map(|(point, step)| (breakpoints.set(order, point), step)).collect();
-        Self { number, order, stops, ended, trace: Trace { order_id: order, steps: Vec::new() }, reported: 0 }
+        let trace = Trace { order_id: order, steps: Vec::new() };
+        Self { number, order, stops, ended, trace, reported: 0 }
     }
 
     /// The step before which the buyer has stopped.
     fn next(&self) -> Option<BuyerStep> {
-        self.stops.front().filter(|(stop, _)| stop.is_reached()).map(|(_, step)| *step)
+        let (stop, step) = self.stops.front()?;
+        if stop.is_reached() { Some(*step) } else { None }
     }
 
     fn count(&self, kind: StepKind) -> usize {
@@ -77,8 +79,9 @@ impl<'a> HeldBuyer<'a> {
 
     /// Whether an attempt has failed for another reason than the rival's write.
     fn has_failed(&self, rival: &Self) -> bool {
-        let conflicts = self.count(StepKind::Conflict).min(rival.count(StepKind::Committed)).min(1);
-        self.count(StepKind::Failed) > 0 || self.count(StepKind::Retry) > conflicts
+        // The rival's commit explains one retry, and no more.
+        let lost_to_rival = self.count(StepKind::Conflict) > 0 && rival.count(StepKind::Committed) > 0;
+        self.count(StepKind::Failed) > 0 || self.count(StepKind::Retry) > usize::from(lost_to_rival)
     }
 
     /// Adds the buyer's new steps to the report. A short wait for another actor of the shop is left out.
@@ -92,7 +95,8 @@ impl<'a> HeldBuyer<'a> {
                 _ => continue,
             };
             let mut shown = step.clone();
-            (shown.kind, shown.sql) = (kind, Vec::new());
+            shown.kind = kind;
+            shown.sql = Vec::new();
             race.events.push(RaceEvent { buyer: self.number, step: shown });
             if kind != StepKind::Waited {
                 race.code = latest_attempt(race, self.number, &self.trace);
@@ -109,8 +113,9 @@ impl<'a> HeldBuyer<'a> {
     }
 }
 
+/// Whether a buyer has waited for a lock, or behind another order in a writer's queue.
 fn is_wait(step: &TraceStep) -> bool {
-    step.kind == StepKind::Waited || step.kind == StepKind::Queued && step.ahead > Some(0)
+    step.kind == StepKind::Waited || (step.kind == StepKind::Queued && step.ahead > Some(0))
 }
 
 /// Both buyers, and the report of their race.
@@ -138,7 +143,8 @@ impl Buyers<'_> {
         Ok(())
     }
 
-    pub(crate) fn next_to_finish(&self) -> Option<u64> {
+    /// A buyer who can take a step, and preferably one who is about to write.
+    pub(super) fn next_to_finish(&self) -> Option<u64> {
         let ready = self.race.buyers.iter().filter(|buyer| buyer.state == BuyerState::Ready);
         ready.min_by_key(|buyer| buyer.next != Some(BuyerStep::Write)).map(|buyer| buyer.buyer)
     }
@@ -154,9 +160,10 @@ impl Buyers<'_> {
                 return Err("A buyer lost its lock while it was held.");
             }
             // The states are read before the traces, so that a stopped buyer's trace has all its steps.
-            let states = one.state(holds_lock(other)).zip(other.state(holds_lock(one)));
+            let one_state = one.state(holds_lock(other));
+            let other_state = other.state(holds_lock(one));
             self.read_traces().await?;
-            if let Some((one, other)) = states {
+            if let (Some(one), Some(other)) = (one_state, other_state) {
                 self.race.buyers = vec![one, other];
                 self.race.buyers.sort_by_key(|buyer| buyer.buyer);
                 for buyer in &mut self.held {

@@ -44,7 +44,8 @@ impl Runner {
     pub(crate) fn new(wiring: &Wiring) -> Result<Self, ShopError> {
         let Wiring { shared, breakpoints, observer, .. } = wiring.clone();
         let Shared { races, switches, progress, feed, .. } = shared;
-        let (commands, upkeep) = (races.open()?, Upkeep::new(wiring));
+        let commands = races.open()?;
+        let upkeep = Upkeep::new(wiring);
         Ok(Self { commands, caller: None, upkeep, races, breakpoints, switches, progress, observer, feed })
     }
 
@@ -52,24 +53,30 @@ impl Runner {
     pub(crate) async fn run(
         &mut self,
         action: u64,
-        orders: &Arc<Storefront>,
+        storefront: &Arc<Storefront>,
         [first, second]: [PlannedOrder; 2],
     ) -> Race {
-        let (stock, replicas) = (self.switches.protections().stock, self.switches.traffic().replicas);
+        let stock = self.switches.protections().stock;
+        let replicas = self.switches.traffic().replicas;
         let mut race = Race::new(action, first.product.row.key.to_string(), SCARCE_UNITS, stock, replicas);
         race.pauses_traffic = self.upkeep.blocks_other_orders(stock);
-        let (breakpoints, observer) = (self.breakpoints.clone(), self.observer.clone());
+
+        let breakpoints = self.breakpoints.clone();
+        let observer = self.observer.clone();
         let hold = |number, mut request: PlannedOrder| {
-            let (order, ended) = (*request.id.insert(self.progress.begin(None)), CancellationToken::new());
-            (
-                HeldBuyer::new(&breakpoints, stock, number, order, ended.clone()),
-                place(orders.clone(), request, ended),
-            )
+            let order = self.progress.begin(None);
+            request.id = Some(order);
+            let ended = CancellationToken::new();
+            let buyer = HeldBuyer::new(&breakpoints, stock, number, order, ended.clone());
+            let placing = place(storefront.clone(), request, ended);
+            (buyer, placing)
         };
-        let ((first, placing_first), (second, placing_second)) = (hold(1, first), hold(2, second));
+        let (first, placing_first) = hold(1, first);
+        let (second, placing_second) = hold(2, second);
+
         let serving = async {
-            let served =
-                self.serve(Buyers { held: [first, second], race: &mut race, observer: &observer }).await;
+            let buyers = Buyers { held: [first, second], race: &mut race, observer: &observer };
+            let served = self.serve(buyers).await;
             if let Err(failure) = served {
                 self.give_up(&mut race, failure);
             }
@@ -84,14 +91,18 @@ impl Runner {
         if let Some(reason) = &race.interruption {
             self.feed.notice(NoticeKind::Fault, "hold-writes", reason.clone());
         }
-        self.races.report.send_if_modified(|report| {
-            let own = report.as_mut().filter(|shown| shown.action == race.action);
-            own.map(|shown| shown.clone_from(&race)).is_some()
+        self.races.report.send_if_modified(|report| match report {
+            Some(shown) if shown.action == race.action => {
+                shown.clone_from(&race);
+                true
+            }
+            _ => false,
         });
         self.feed.wake();
         self.answer(Ok(race.action));
     }
 
+    /// Carries out commands until both buyers are done. Between commands, it keeps the race's locks alive.
     async fn serve(&mut self, mut buyers: Buyers<'_>) -> Result<(), Failure> {
         self.upkeep.note_step();
         self.upkeep.renew(buyers.race).await?;
@@ -99,7 +110,8 @@ impl Runner {
         while buyers.next_to_finish().is_some() {
             self.publish(buyers.race);
             self.answer(Ok(buyers.race.action));
-            let (command, caller) = timeout(RENEW_EVERY, self.commands.recv()).await.ok().flatten().unzip();
+            let received = timeout(RENEW_EVERY, self.commands.recv()).await.unwrap_or(None);
+            let (command, caller) = received.unzip();
             self.caller = caller;
             self.upkeep.renew(buyers.race).await?;
             buyers.settle().await?;
@@ -143,7 +155,8 @@ impl Runner {
     }
 
     fn publish(&self, race: &Race) {
-        if self.races.report.send_replace(Some(race.clone())).as_ref() != Some(race) {
+        let previous = self.races.report.send_replace(Some(race.clone()));
+        if previous.as_ref() != Some(race) {
             self.feed.wake();
         }
     }
@@ -156,8 +169,8 @@ impl Runner {
     }
 }
 
-async fn place(orders: Arc<Storefront>, request: PlannedOrder, ended: CancellationToken) {
+async fn place(storefront: Arc<Storefront>, request: PlannedOrder, ended: CancellationToken) {
     // The journal records a refusal.
-    let _ = Box::pin(orders.place(&request)).await;
+    let _ = Box::pin(storefront.place(&request)).await;
     ended.cancel();
 }

@@ -43,6 +43,7 @@ pub(super) struct Cuts {
 struct Schedule {
     /// The end of the cut in progress.
     ends: Option<Instant>,
+    /// When the next cut is due.
     next: Instant,
     /// No cut begins before this, even if it is due.
     suspended_until: Instant,
@@ -62,7 +63,8 @@ impl Cuts {
 
     /// Begins or ends a cut if its time has come.
     pub(super) fn advance(&self) {
-        let (mut schedule, now) = (self.schedule.lock(), Instant::now());
+        let mut schedule = self.schedule.lock();
+        let now = Instant::now();
         let is_due = now >= schedule.next.max(schedule.suspended_until);
         match schedule.ends {
             Some(ends) if now >= ends => self.end(&mut schedule),
@@ -79,14 +81,14 @@ impl Cuts {
     }
 
     /// Ends the cut in progress, and begins none for a while.
-    pub(crate) fn suspend_for(&self, calm: Duration) {
+    pub(super) fn suspend_for(&self, calm: Duration) {
         let mut schedule = self.schedule.lock();
         self.end(&mut schedule);
         schedule.suspended_until = schedule.suspended_until.max(Instant::now() + calm);
     }
 
     /// Makes the cut in progress the user's own, which lasts until the user restores the link.
-    pub(crate) fn hand_over(&self) {
+    pub(super) fn hand_over(&self) {
         let mut schedule = self.schedule.lock();
         if schedule.ends.take().is_some() {
             self.health.set_cut(Link::Broker, true);
@@ -94,7 +96,7 @@ impl Cuts {
     }
 
     /// Makes the next cut due now, unless one is in progress.
-    pub(crate) fn bring_forward(&self) {
+    pub(super) fn bring_forward(&self) {
         let mut schedule = self.schedule.lock();
         if schedule.ends.is_none() {
             schedule.next = Instant::now();
@@ -112,7 +114,8 @@ impl Cuts {
     /// one of the few deliveries of every prefetched message.
     fn has_drained(&self, schedule: &Schedule) -> bool {
         let Gauges { outbox_depth, consumer_lag, .. } = self.audit.findings().gauges;
-        outbox_depth + consumer_lag <= self.switches.traffic().orders_per_s * LAST_VERSION
+        let events_per_s = self.switches.traffic().orders_per_s * LAST_VERSION;
+        outbox_depth + consumer_lag <= events_per_s
             && self.progress.in_flight().iter().all(|order| *order > schedule.last_struck_order)
     }
 
