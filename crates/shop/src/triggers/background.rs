@@ -92,7 +92,7 @@ impl Background {
 
     /// Places one customer's order. The customer keeps the place in the queue until the order has its response.
     async fn order(&self, fault: Option<DrawnFault>, queued: Queued) {
-        // The journal counts refusals.
+        // The observer counts refusals.
         let Ok(request) = self.storefront.background_request().await else { return };
         let Some(fault) = fault else { return self.customers.order(request, queued).await };
 

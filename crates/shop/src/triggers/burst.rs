@@ -46,7 +46,7 @@ pub(super) fn strike(
         if matches!(press.protections().stock, Stock::Mutex | Stock::SingleWriter) {
             observer.tracer().draw_all(press.number);
         }
-        // Some orders are refused as sold out, which the journal counts.
+        // Some orders are refused as sold out, which the observer counts.
         let orders = join_all(requests.iter().map(|request| press.storefront.place(request)));
         press.record_rise(&name, orders).await.map(drop)
     };

@@ -31,7 +31,7 @@ pub(super) fn strike(turn: Turn, inventory: Arc<Inventory>, observer: Arc<Observ
             requests.push(PlannedOrder { payment_check, ..request });
         }
         observer.tracer().draw_all(press.number);
-        // A full writer refuses some, which the journal counts.
+        // A full writer refuses some, which the observer counts.
         let orders = join_all(requests.iter().map(|request| press.storefront.order(request)));
         // A switch can take the writer away while the orders wait, and they may then lose updates.
         press.record_rise(HOT_PRODUCT, orders).await.map(drop)
