@@ -12,6 +12,10 @@ const MODEL: [&str; 8] = ["shop", "teaching", "search", "explanation", "view", "
 const LAB_RUNNER: [&str; 8] =
     ["search", "runs", "content", "strategies", "context", "schedule", "backends", "journal"];
 
+/// The wings of `shop`, top first.
+const SHOP: [&str; 9] =
+    ["host", "experiments", "instance", "triggers", "traffic", "faults", "observe", "services", "state"];
+
 /// The layers of `server`, top first.
 const SERVER: [&str; 11] =
     ["cli", "export", "serve", "router", "api", "class", "pages", "state", "exercises", "http", "support"];
@@ -74,6 +78,11 @@ fn app_imports_only_lower_layers() {
 #[test]
 fn server_imports_only_lower_layers() {
     check_crate("server/src", &SERVER);
+}
+
+#[test]
+fn shop_imports_only_lower_layers() {
+    check_crate("crates/shop/src", &SHOP);
 }
 
 #[test]
