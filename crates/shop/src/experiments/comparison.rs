@@ -21,7 +21,7 @@ use crate::state::error::ShopError;
 
 pub(crate) use self::admission::Admission;
 
-/// A comparison is given up after this. An order would wait for a database that is down without end.
+/// The time limit of a comparison. Without one, its orders would wait forever for a database that is down.
 const COMPARISON_MAX: Duration = Duration::from_secs(240);
 
 /// One shop's newest comparisons, oldest first.
@@ -47,6 +47,12 @@ impl RunningComparison {
     }
 }
 
+/// How a comparison ends when nothing fails.
+enum Ending {
+    AllRowsMeasured,
+    Cancelled,
+}
+
 /// The settings that a comparison takes from its server, its shop and its caller.
 pub(crate) struct Job {
     pub site: Site,
@@ -69,7 +75,8 @@ impl Comparisons {
     /// Starts a comparison in the background, and keeps it.
     pub(crate) fn start(&self, job: Job) -> Result<Comparison, ShopError> {
         let mut kept = self.0.lock();
-        let running = job.start(kept.back().map_or(0, |newest| newest.report().id) + 1)?;
+        let last_id = kept.back().map_or(0, |newest| newest.report().id);
+        let running = job.start(last_id + 1)?;
         if kept.len() >= KEPT {
             kept.pop_front();
         }
@@ -98,25 +105,26 @@ impl Job {
         let RunningComparison { comparison, cancelled } = running.clone();
         tokio::spawn(async move {
             let place = ended.drop_guard_ref();
-            let outcome = self.run(&comparison, &cancelled).await;
-            let error = outcome.map_or_else(
-                |error| Some(error.to_string()),
-                |is_whole| (!is_whole).then(|| self.why_cut_short(&ended)),
-            );
+            let error = match self.run(&comparison, &cancelled).await {
+                Ok(Ending::AllRowsMeasured) => None,
+                Ok(Ending::Cancelled) => Some(self.why_cut_short(&ended)),
+                Err(error) => Some(error.to_string()),
+            };
+            // The place is freed first, so that a caller who sees the end can start the next comparison at once.
             drop(place);
             comparison.lock().finish(error);
         });
         Ok(running)
     }
 
-    /// Measures all rows, and returns false if it is cancelled first. However that ends, no scratch shop is left.
+    /// Measures all rows, unless it is cancelled first. However that ends, no scratch shop is left.
     async fn run(
         &self,
         comparison: &Mutex<Comparison>,
         cancelled: &CancellationToken,
-    ) -> Result<bool, ShopError> {
+    ) -> Result<Ending, ShopError> {
         let Some(_engines) = cancelled.run_until_cancelled(self.admission.engines()).await else {
-            return Ok(false);
+            return Ok(Ending::Cancelled);
         };
         let deadline = Instant::now() + COMPARISON_MAX;
         for (index, (value, products)) in self.plan.rows().into_iter().enumerate() {
@@ -126,29 +134,29 @@ impl Job {
                 rows.truncate(index);
                 rows.push(row);
             };
-            let measured = cancelled
-                .run_until_cancelled(timeout_at(deadline, shop.measure(value, products, show)))
-                .await;
+            let measuring = timeout_at(deadline, shop.measure(value, products, show));
+            let measured = cancelled.run_until_cancelled(measuring).await;
             shop.close().await;
-            let Some(measured) = measured else { return Ok(false) };
-            let was_punctual = measured.map_err(|_| {
-                ShopError::Unavailable(format!(
+            let Some(measured) = measured else { return Ok(Ending::Cancelled) };
+            let Ok(measured) = measured else {
+                return Err(ShopError::Unavailable(format!(
                     "The comparison did not end within {} s. An engine may be down, or the values too slow.",
                     COMPARISON_MAX.as_secs()
-                ))
-            })??;
+                )));
+            };
+            let was_punctual = measured?;
             comparison.lock().overloaded |= !was_punctual;
         }
-        Ok(true)
+        Ok(Ending::AllRowsMeasured)
     }
 
     fn why_cut_short(&self, ended: &CancellationToken) -> String {
-        match () {
-            () if self.owner_stopped.is_cancelled() => ShopError::Stopped.to_string(),
-            () if ended.is_cancelled() => {
-                "The teacher's comparison has ended this one; try again in half a minute.".into()
-            }
-            () => "The comparison was cancelled.".into(),
+        if self.owner_stopped.is_cancelled() {
+            ShopError::Stopped.to_string()
+        } else if ended.is_cancelled() {
+            "The teacher's comparison has ended this one; try again in half a minute.".into()
+        } else {
+            "The comparison was cancelled.".into()
         }
     }
 }

@@ -97,7 +97,8 @@ async fn on_seeded_shop<T, F: Future<Output = Result<T, ShopError>>>(
     seed: Seed,
     record: impl Fn(CaseRun) -> F + Copy,
 ) -> Result<T, ShopError> {
-    let (started, mut runs) = (Instant::now(), 1);
+    let started = Instant::now();
+    let mut runs = 1;
     loop {
         let plan = Some(Plan::new(incident, case, seed));
         let run = move |shop| in_time(record(CaseRun { shop, incident, case, plan }));
@@ -113,7 +114,8 @@ async fn on_seeded_shop<T, F: Future<Output = Result<T, ShopError>>>(
 
 fn settings(incident: &Incident) -> Settings {
     let mut settings = Settings { protections: incident.protections(None).into(), ..Settings::default() };
-    (settings.traffic.orders_per_s, settings.traffic.payment_check_ms) = (Some(0), Some(0));
+    settings.traffic.orders_per_s = Some(0);
+    settings.traffic.payment_check_ms = Some(0);
     settings
 }
 
@@ -142,11 +144,8 @@ struct CaseRun {
 impl CaseRun {
     async fn open(self) -> Result<CaseFile, ShopError> {
         let (tables, _) = self.make_history().await?;
-        Ok(CaseFile {
-            ticket: tables.ticket(self.plan.as_ref().map_or(TICKET_ORDER, |plan| plan.ticket_order)),
-            tables,
-            store: self.shop.report().versions.store,
-        })
+        let ticket_order = self.plan.as_ref().map_or(TICKET_ORDER, |plan| plan.ticket_order);
+        Ok(CaseFile { ticket: tables.ticket(ticket_order), tables, store: self.shop.report().versions.store })
     }
 
     async fn attempt(self, choice: &'static Choice) -> Result<Attempt, ShopError> {
@@ -157,9 +156,12 @@ impl CaseRun {
         if choice.protection.is_none() {
             self.press(Action::Redrive {}).await?;
         }
-        let (tables, mut attempt) = (self.idle_tables().await?, Attempt::default());
-        attempt.outcome = tables.outcome(&struck, &at_ticket);
-        attempt.rows = self.incident.evidence(&tables, &struck);
+        let tables = self.idle_tables().await?;
+        let mut attempt = Attempt {
+            outcome: tables.outcome(&struck, &at_ticket),
+            rows: self.incident.evidence(&tables, &struck),
+            solution: None,
+        };
         let has_helped = (self.incident.is_healthy)(&attempt.outcome);
         // A fault that misses its moment makes any fix look right, and every learner would be shown that run.
         if has_helped != (choice == self.case.fix) {
@@ -184,20 +186,28 @@ impl CaseRun {
     /// Places all orders up to the ticket. Returns the tables, and the orders of the strike behind the ticket.
     async fn make_history(&self) -> Result<(Tables, Vec<u64>), ShopError> {
         self.shop.parts().orders().use_repeatable_keys();
-        if let Some(plan) = &self.plan {
-            history::place(&self.shop, self.case, plan).await?;
-            let tables = self.idle_tables().await?;
-            if !history::is_as_planned(self.incident, plan, &tables) {
-                return Err(missed());
-            }
-            let reported =
-                plan.purchases.iter().find(|purchase| purchase.orders.contains(&plan.ticket_order));
-            return Ok((tables, reported.ok_or_else(missed)?.orders.clone()));
+        match &self.plan {
+            Some(plan) => self.make_seeded_history(plan).await,
+            None => self.make_small_history().await,
         }
+    }
+
+    async fn make_seeded_history(&self, plan: &Plan) -> Result<(Tables, Vec<u64>), ShopError> {
+        history::place(&self.shop, self.case, plan).await?;
+        let tables = self.idle_tables().await?;
+        if !history::is_as_planned(self.incident, plan, &tables) {
+            return Err(missed());
+        }
+        let reported = plan.purchases.iter().find(|purchase| purchase.orders.contains(&plan.ticket_order));
+        let damaged = reported.ok_or_else(missed)?.orders.clone();
+        Ok((tables, damaged))
+    }
+
+    async fn make_small_history(&self) -> Result<(Tables, Vec<u64>), ShopError> {
         self.place_healthy(1..=TICKET_ORDER - self.case.orders).await?;
         let before = self.idle_tables().await?;
         let number = self.shop.trigger(self.case.fault.clone()).await?.action;
-        // Only a burst is accepted before its orders are placed.
+        // Only a burst returns before its orders are placed, and the next orders must not take their ids.
         if matches!(self.case.fault, Action::Burst { .. }) {
             self.until_idle().await;
         }
@@ -215,7 +225,8 @@ impl CaseRun {
     async fn place_healthy(&self, ids: RangeInclusive<u64>) -> Result<(), ShopError> {
         let parts = self.shop.parts();
         for id in ids {
-            parts.intake().place_own(SCARCE_ORDERS.contains(&id).then_some(SCARCE)).await?;
+            let product = if SCARCE_ORDERS.contains(&id) { Some(SCARCE) } else { None };
+            parts.intake().place_own(product).await?;
         }
         Ok(())
     }

@@ -15,10 +15,10 @@ use crate::instance::running::{Instance, Preset};
 use crate::state::error::ShopError;
 use crate::state::validation;
 
-pub(crate) use self::player::SideRunner;
+pub(super) use self::player::SideRunner;
 
 /// The lease in a scene whose viewer waits for a lease to expire.
-pub(crate) const SCENE_LEASE_MS: u64 = 800;
+pub(super) const SCENE_LEASE_MS: u64 = 800;
 /// A play fails if its reset takes longer. New topics on a busy Kafka need the most time.
 const PREPARE_MAX: Duration = Duration::from_secs(45);
 
@@ -26,12 +26,12 @@ const PREPARE_MAX: Duration = Duration::from_secs(45);
 #[derive(Default)]
 pub(crate) struct Plays {
     /// The feed's lock may be held while this one is taken.
-    current: Mutex<Option<Current>>,
+    current: Mutex<Option<CurrentPlay>>,
     /// Locked while a play prepares the shop.
     preparing: tokio::sync::Mutex<()>,
 }
 
-struct Current {
+struct CurrentPlay {
     play: ScenePlay,
     signals: Signals,
     /// Whether the feed has not yet sent the latest change.
@@ -40,9 +40,9 @@ struct Current {
 
 #[derive(Clone, Default)]
 struct Signals {
-    /// The play was replaced or interrupted.
+    /// Fires when the play is replaced or interrupted.
     cancelled: CancellationToken,
-    /// The play no longer resets or switches the shop.
+    /// Fires once the play no longer resets or switches the shop.
     prepared: CancellationToken,
 }
 
@@ -55,7 +55,11 @@ impl Plays {
     pub(crate) fn take_unsent(&self) -> Option<ScenePlay> {
         let mut current = self.current.lock();
         let current = current.as_mut()?;
-        std::mem::take(&mut current.is_unsent).then(|| current.play.clone())
+        if !current.is_unsent {
+            return None;
+        }
+        current.is_unsent = false;
+        Some(current.play.clone())
     }
 
     /// Opens the requested side of a scene on the shop, unless the shop's engines cannot play it.
@@ -87,10 +91,14 @@ impl Plays {
         state: PlayState,
     ) -> ScenePlay {
         let mut current = self.current.lock();
-        let earlier = current.take().inspect(|earlier| earlier.signals.cancelled.cancel());
-        let number = earlier.map_or(0, |earlier| earlier.play.number) + 1;
-        let (play, signals) = (ScenePlay::new(number, scene.name, side, state), Signals::default());
-        *current = Some(Current { play: play.clone(), signals: signals.clone(), is_unsent: true });
+        let mut number = 1;
+        if let Some(earlier) = current.take() {
+            earlier.signals.cancelled.cancel();
+            number = earlier.play.number + 1;
+        }
+        let play = ScenePlay::new(number, scene.name, side, state);
+        let signals = Signals::default();
+        *current = Some(CurrentPlay { play: play.clone(), signals: signals.clone(), is_unsent: true });
         tokio::spawn(run(self.clone(), shop, scene, play.clone(), signals));
         play
     }
@@ -99,7 +107,7 @@ impl Plays {
     pub(crate) async fn interrupt(&self, change: &str) {
         let prepared = {
             let mut current = self.current.lock();
-            let Some(Current { play, signals, is_unsent }) = current.as_mut() else { return };
+            let Some(CurrentPlay { play, signals, is_unsent }) = current.as_mut() else { return };
             if play.state == PlayState::Playing {
                 signals.cancelled.cancel();
                 fail(play, format!("The scene was interrupted by {change} from outside. Play it again."));
@@ -112,18 +120,20 @@ impl Plays {
 
     /// Stores the progress of a play, unless it was cancelled. Returns whether anything has changed.
     fn report(&self, play: &ScenePlay, signals: &Signals) -> bool {
-        match self.current.lock().as_mut() {
-            Some(current) if !signals.cancelled.is_cancelled() && current.play != *play => {
-                (current.play, current.is_unsent) = (play.clone(), true);
-                true
-            }
-            _ => false,
+        let mut current = self.current.lock();
+        let Some(current) = current.as_mut() else { return false };
+        if signals.cancelled.is_cancelled() || current.play == *play {
+            return false;
         }
+        current.play = play.clone();
+        current.is_unsent = true;
+        true
     }
 }
 
 fn fail(play: &mut ScenePlay, reason: String) {
-    (play.state, play.error) = (PlayState::Failed, Some(reason));
+    play.state = PlayState::Failed;
+    play.error = Some(reason);
 }
 
 fn traffic_of(side: &SideSpec) -> Traffic {
@@ -155,8 +165,11 @@ async fn run(
     };
     let mut preparing = Box::pin(async {
         let _prepared = signals.prepared.drop_guard_ref();
-        let turn = signals.cancelled.run_until_cancelled(plays.preparing.lock()).await;
-        let _turn = turn.filter(|_| !signals.cancelled.is_cancelled())?;
+        let _turn = signals.cancelled.run_until_cancelled(plays.preparing.lock()).await?;
+        // The turn may have come at the same moment as a newer play.
+        if signals.cancelled.is_cancelled() {
+            return None;
+        }
         Some(shop.prepare(preset_of(side, shop.engines())).await)
     });
     let Ok(prepared) = timeout(PREPARE_MAX, &mut preparing).await else {
@@ -164,14 +177,16 @@ async fn run(
         fail(&mut play, format!("The shop was not reset within {seconds} s. An engine may be down."));
         report(&play);
         // A reset is never cancelled, because half of one would leave no shop.
-        return drop(preparing.await);
+        drop(preparing.await);
+        return;
     };
     let Some(parts) = prepared else { return };
     let playing = async {
         let parts = parts?;
         if play.state == PlayState::Playing {
             let mut player = SideRunner::new(parts, |results, traces| {
-                (play.results, play.traces) = (results.to_vec(), traces.to_vec());
+                play.results = results.to_vec();
+                play.traces = traces.to_vec();
                 play.traces.retain(|trace| !trace.steps.is_empty());
                 report(&play);
             });

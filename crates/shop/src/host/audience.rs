@@ -6,9 +6,9 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 
 /// The users of one shop.
-pub(crate) struct Audience(Mutex<State>);
+pub(super) struct Audience(Mutex<Attendance>);
 
-struct State {
+struct Attendance {
     /// The watchers, without the pages that are hidden.
     viewers: usize,
     /// Whether a watcher has ever reported that it is a page.
@@ -20,11 +20,11 @@ struct State {
 }
 
 /// Counts as a viewer until it is dropped.
-pub(crate) struct Viewer(Arc<Audience>);
+pub(super) struct Viewer(Arc<Audience>);
 
 impl Audience {
-    pub(crate) fn new() -> Self {
-        Self(Mutex::new(State {
+    pub(super) fn new() -> Self {
+        Self(Mutex::new(Attendance {
             viewers: 0,
             has_had_page: false,
             has_lost_watcher: false,
@@ -32,41 +32,41 @@ impl Audience {
         }))
     }
 
-    pub(crate) fn join(self: &Arc<Self>) -> Viewer {
-        let mut state = self.0.lock();
-        state.viewers += 1;
-        state.has_lost_watcher = false;
+    pub(super) fn join(self: &Arc<Self>) -> Viewer {
+        let mut attendance = self.0.lock();
+        attendance.viewers += 1;
+        attendance.has_lost_watcher = false;
         Viewer(self.clone())
     }
 
-    pub(crate) fn note_page(&self) {
+    pub(super) fn note_page(&self) {
         self.0.lock().has_had_page = true;
     }
 
-    pub(crate) fn note_lost_watcher(&self) {
+    pub(super) fn note_lost_watcher(&self) {
         self.0.lock().has_lost_watcher = true;
     }
 
-    pub(crate) fn has_lost_watcher(&self) -> bool {
+    pub(super) fn has_lost_watcher(&self) -> bool {
         self.0.lock().has_lost_watcher
     }
 
-    pub(crate) fn note_request(&self) {
+    pub(super) fn note_request(&self) {
         self.0.lock().last_seen = Instant::now();
     }
 
     /// Whether the shop has had no viewer and no request for this long. A shop that never had a page belongs to a
     /// program, which may be waiting for the traffic's effect.
-    pub(crate) fn has_left_for(&self, duration: Duration) -> bool {
-        let state = self.0.lock();
-        state.has_had_page && state.viewers == 0 && state.last_seen.elapsed() >= duration
+    pub(super) fn has_left_for(&self, duration: Duration) -> bool {
+        let attendance = self.0.lock();
+        attendance.has_had_page && attendance.viewers == 0 && attendance.last_seen.elapsed() >= duration
     }
 }
 
 impl Drop for Viewer {
     fn drop(&mut self) {
-        let mut state = self.0.0.lock();
-        state.viewers -= 1;
-        state.last_seen = Instant::now();
+        let mut attendance = self.0.0.lock();
+        attendance.viewers -= 1;
+        attendance.last_seen = Instant::now();
     }
 }

@@ -12,7 +12,7 @@ use model::shop::load::Throttle;
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
 
-/// The default rate.
+/// The rate of a shop that is not throttled, in orders a minute.
 const FULL_PER_MIN: u64 = Traffic::DEFAULT.orders_per_s * 60;
 /// Every shop gets at least this rate, so that its dashboard still moves.
 const SHARE_PER_MIN_MIN: u64 = 6;
@@ -30,40 +30,43 @@ const MEASURE_EVERY: Duration = Duration::from_secs(1);
 
 /// The background orders that one server can afford.
 #[derive(Default)]
-pub(crate) struct Budget {
+pub(super) struct Budget {
     shares: Mutex<Shares>,
     load: Mutex<Load>,
 }
 
 /// One shop's part in the budget, which goes to the others when it is dropped.
-pub(crate) struct Claim {
+pub(super) struct Claim {
     budget: Arc<Budget>,
     rank: Priority,
 }
 
 impl Budget {
-    pub(crate) fn claim(self: &Arc<Self>, rank: Priority) -> Claim {
+    pub(super) fn claim(self: &Arc<Self>, rank: Priority) -> Claim {
         *self.shares.lock().shops_of(rank) += 1;
         Claim { budget: self.clone(), rank }
     }
 
     /// Adapts the budget to the load, if a measurement is due. Every running shop calls this with each sample.
-    pub(crate) fn update(&self) {
+    pub(super) fn update(&self) {
         if let Some(busy_percent) = self.load.lock().measure() {
             self.shares.lock().adapt(busy_percent);
         }
     }
 
-    pub(crate) fn is_overloaded(&self) -> bool {
+    pub(super) fn is_overloaded(&self) -> bool {
         self.load.lock().busy_percent >= BUSY_PERCENT_OVERLOADED
     }
 }
 
 impl Claim {
     /// The shop's share, if that is less than the default rate.
-    pub(crate) fn throttle(&self) -> Option<Throttle> {
+    pub(super) fn throttle(&self) -> Option<Throttle> {
         let orders_per_min = self.budget.shares.lock().share_of(self.rank);
-        (orders_per_min < FULL_PER_MIN).then_some(Throttle::Busy { orders_per_min })
+        if orders_per_min >= FULL_PER_MIN {
+            return None;
+        }
+        Some(Throttle::Busy { orders_per_min })
     }
 }
 
@@ -91,8 +94,8 @@ impl Load {
         let busy: Duration = (0..workers).map(|worker| metrics.worker_total_busy_duration(worker)).sum();
         let (since, busy_before) = self.last.replace((Instant::now(), busy))?;
         let available_us = since.elapsed().as_micros() * workers as u128;
-        self.busy_percent =
-            u64::try_from(busy.saturating_sub(busy_before).as_micros() * 100 / available_us).ok()?;
+        let busy_us = busy.saturating_sub(busy_before).as_micros();
+        self.busy_percent = u64::try_from(busy_us * 100 / available_us).ok()?;
         Some(self.busy_percent)
     }
 }
@@ -135,10 +138,16 @@ impl Shares {
 
     /// The rate of each shop of this rank, in orders a minute.
     fn share_of(&self, rank: Priority) -> u64 {
-        let (reserved, shops, share_min) = match rank {
-            Priority::First => (self.others * SHARE_PER_MIN_MIN, self.teachers, TEACHER_PER_MIN_MIN),
-            Priority::InTurn => (self.teachers * FULL_PER_MIN, self.others, SHARE_PER_MIN_MIN),
-        };
+        match rank {
+            Priority::First => {
+                self.divide(self.teachers, self.others * SHARE_PER_MIN_MIN, TEACHER_PER_MIN_MIN)
+            }
+            Priority::InTurn => self.divide(self.others, self.teachers * FULL_PER_MIN, SHARE_PER_MIN_MIN),
+        }
+    }
+
+    /// Divides the budget among `shops`, without the part that is `reserved` for the other rank.
+    fn divide(&self, shops: u64, reserved: u64, share_min: u64) -> u64 {
         let available = self.orders_per_min.max(self.least()).saturating_sub(reserved);
         (available / shops.max(1)).clamp(share_min, FULL_PER_MIN)
     }
@@ -170,7 +179,8 @@ mod tests {
     #[test]
     fn a_shop_that_is_left_alone_gets_its_full_rate_under_any_load() {
         let budget = Arc::<Budget>::default();
-        let [staying, leaving] = [Priority::InTurn; 2].map(|rank| budget.claim(rank));
+        let staying = budget.claim(Priority::InTurn);
+        let leaving = budget.claim(Priority::InTurn);
         settled(&mut budget.shares.lock(), |_| 100);
         assert_eq!(staying.throttle(), Some(Throttle::Busy { orders_per_min: FULL_PER_MIN / 4 }));
         drop(leaving);

@@ -1,4 +1,5 @@
-//! Sets the rules for previews, the home page's shops. They have places of their own, and stop soon after their page has left them.
+//! Sets the rules for previews, the home page's shops. They have places of their own, and stop soon after
+//! their page has left them.
 
 use std::time::Duration;
 

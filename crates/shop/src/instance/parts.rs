@@ -98,18 +98,18 @@ impl Parts {
     }
 
     /// Whether the shop has had no order and no trigger, and has no background traffic.
-    pub(crate) fn is_untouched(&self) -> bool {
+    pub(super) fn is_untouched(&self) -> bool {
         let Wiring { shared, results, .. } = &self.wiring;
         let Shared { switches, progress, .. } = shared;
         switches.traffic().orders_per_s == 0 && progress.last_id() == 0 && !results.has_trigger()
     }
 
-    pub(crate) fn tickets_left(&self, sale: &Sale) -> Option<u64> {
+    pub(super) fn tickets_left(&self, sale: &Sale) -> Option<u64> {
         self.wiring.shared.products.tickets_left(sale)
     }
 
     /// Runs a read that ends with the shop, and that a caller who hangs up does not cut off in mid-statement.
-    pub(crate) async fn read<T: Send + 'static, F>(
+    pub(super) async fn read<T: Send + 'static, F>(
         &self,
         read: impl FnOnce(Arc<Reader>) -> F,
     ) -> Result<T, ShopError>
@@ -157,12 +157,12 @@ impl Parts {
     }
 
     /// Changes the settings once the operations in flight have ended, and announces the change.
-    pub(crate) async fn switch(&self, protections: Protections, traffic: Traffic) -> Result<(), ShopError> {
+    pub(super) async fn switch(&self, protections: Protections, traffic: Traffic) -> Result<(), ShopError> {
         self.switcher.switch(protections, traffic).await
     }
 
     /// Restores the link to the database, and checks that the database answers.
-    pub(crate) async fn reach_database(&self) -> Result<(), ShopError> {
+    pub(super) async fn reach_database(&self) -> Result<(), ShopError> {
         self.triggers.restore_database();
         self.ask_database().await
     }
@@ -175,7 +175,7 @@ impl Parts {
     }
 
     /// Restarts the feed for these new parts, and returns the number of the reset's result.
-    pub(crate) fn announce_reset(&self, snapshot: impl FnOnce() -> (Status, FrameDetails)) -> u64 {
+    pub(super) fn announce_reset(&self, snapshot: impl FnOnce() -> (Status, FrameDetails)) -> u64 {
         let _work = self.wiring.shared.progress.work();
         self.observer().flow().between_frames(|| self.wiring.shared.feed.restart(snapshot));
         let number = self.observer().begin_trigger(&Action::Reset {}, "Reset".into());
@@ -191,7 +191,7 @@ impl Parts {
     }
 
     /// Stops every actor and closes the connections. Returns true for the first caller, who must remove the topic.
-    pub(crate) async fn stop_actors(&self) -> bool {
+    pub(super) async fn stop_actors(&self) -> bool {
         let is_first = self.tasks().stop().await;
         if is_first {
             self.service.close_connections();
@@ -200,7 +200,7 @@ impl Parts {
         is_first
     }
 
-    pub(crate) async fn remove_topic(&self) {
+    pub(super) async fn remove_topic(&self) {
         remove_topic(self.topic()).await;
     }
 

@@ -88,7 +88,9 @@ impl History {
     }
 
     fn broadcast(&self, message: impl FnOnce() -> Message) {
-        if let Some(frames) = self.frames.as_ref().filter(|frames| frames.receiver_count() > 0) {
+        if let Some(frames) = &self.frames
+            && frames.receiver_count() > 0
+        {
             // It fails only if the last watcher has just left.
             let _ = frames.send(message());
         }
@@ -173,6 +175,7 @@ impl Feed {
     pub(crate) fn sample(&self, status: impl FnOnce() -> (Status, FrameDetails)) {
         let mut history = self.history.lock();
         let (status, mut details) = status();
+        // The audit's summary is sent only when it has changed.
         if details.audit == history.audit {
             details.audit = None;
         } else {
@@ -190,7 +193,7 @@ impl Feed {
         self.notice_with_id(kind, name, text);
     }
 
-    /// The same for a caller that needs the notice's id.
+    /// Sends and keeps a notice, and returns its id.
     pub(crate) fn notice_with_id(&self, kind: NoticeKind, name: &str, text: String) -> u64 {
         self.history.lock().notice(self.now_ms(), kind, name, text)
     }
@@ -308,7 +311,8 @@ mod tests {
 
     #[test]
     fn a_flood_of_anomalies_pushes_no_marker_out_of_the_snapshot() {
-        let (feed, markers) = (Feed::new(), [NoticeKind::Trigger, NoticeKind::Switch, NoticeKind::Fault]);
+        let feed = Feed::new();
+        let markers = [NoticeKind::Trigger, NoticeKind::Switch, NoticeKind::Fault];
         let flood = [NoticeKind::Anomaly, NoticeKind::Prevented].repeat(10 * NOTICES_MAX);
         for kind in markers.into_iter().chain(flood) {
             feed.notice(kind, "name", String::new());

@@ -22,7 +22,9 @@ impl Admission {
     /// Admits a comparison, which keeps its place until `ended` is cancelled: by itself, or for the teacher.
     pub(super) fn admit(&self, rank: Priority, ended: CancellationToken) -> Result<(), ShopError> {
         let mut newest = self.newest.lock();
-        if let Some(running) = newest.as_ref().filter(|it| !it.ended.is_cancelled()) {
+        if let Some(running) = newest.as_ref()
+            && !running.ended.is_cancelled()
+        {
             if rank != Priority::First || running.rank == Priority::First {
                 return Err(ShopError::Busy(
                     "A comparison is already running on this server; try again in half a minute.".into(),

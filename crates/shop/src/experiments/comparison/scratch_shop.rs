@@ -18,6 +18,8 @@ use crate::state::error::ShopError;
 
 /// The time between two samples.
 const TICK: Duration = Duration::from_millis(50);
+/// The growing row is shown once in this many samples.
+const TICKS_PER_SHOW: u32 = 5;
 /// The audits that must end after a load. The first may have begun before the last order. The second finds the damage,
 /// and the third confirms that it is final.
 const LAST_AUDITS: u64 = 3;
@@ -59,29 +61,32 @@ impl ScratchShop {
         products: u64,
         show: impl Fn(Measurement),
     ) -> Result<bool, ShopError> {
-        let (workload, observer, load) =
-            (Workload::new(self.parts.clone()), self.parts.observer(), &self.plan.asks().load);
+        let workload = Workload::new(self.parts.clone());
+        let observer = self.parts.observer();
+        let load = &self.plan.asks().load;
         workload.prepare(load).await?;
         *observer.tally() = Some(Tally::default());
         self.sample()?;
         let start_us = observer.now_us();
-        let (window, mut next_press_us) =
-            (self.window(start_us), load.press().map(|it| start_us + it.at_ms * 1_000));
+        let window = self.window(start_us);
+        let mut next_press_us = load.press().map(|press| start_us + press.at_ms * 1_000);
         let mut running = Some(workload.start(load, products, window.end));
         let mut ticks = 0_u32;
         let mut last_audit = None;
         while !last_audit.is_some_and(|round| self.is_audited(round)) {
-            let (status, began) = (self.sample()?, Instant::now());
-            if ticks.is_multiple_of(5) {
+            let status = self.sample()?;
+            let began = Instant::now();
+            if ticks.is_multiple_of(TICKS_PER_SHOW) {
                 self.show_row(&show, (value.clone(), products), &window, &status);
             }
-            if let Some((Press { action, every_ms, .. }, due_us)) = load.press().zip(next_press_us)
+            if let Some(Press { action, every_ms, .. }) = load.press()
+                && let Some(due_us) = next_press_us
                 && (due_us..window.end).contains(&observer.now_us())
             {
                 workload.press(action.clone());
                 next_press_us = every_ms.map(|ms| due_us + ms * 1_000);
             }
-            if let Some(ended) = running.take_if(|it| it.is_finished()) {
+            if let Some(ended) = running.take_if(|task| task.is_finished()) {
                 ended.await.ok().flatten().ok_or(ShopError::Stopped)??;
                 last_audit = Some(self.parts.audit().findings().rounds + LAST_AUDITS);
             }
@@ -90,7 +95,8 @@ impl ScratchShop {
             ticks += 1;
             observer.tally().get_or_insert_default().lateness.push(began.elapsed().saturating_sub(TICK));
         }
-        self.show_row(&show, (value, products), &window, &self.sample()?);
+        let status = self.sample()?;
+        self.show_row(&show, (value, products), &window, &status);
         let is_punctual = |tally: &Tally| {
             tally.mean_lateness() < MEAN_LATE_MAX && tally.lateness.iter().all(|late| *late < LATE_MAX)
         };
@@ -104,24 +110,25 @@ impl ScratchShop {
         status.idle || self.parts.audit().findings().rounds >= round
     }
 
-    /// The measured time. That of bursts lasts as long as they do.
+    /// The span of the journal's clock that is measured. Bursts have no fixed end, so their span is open.
     fn window(&self, start_us: u64) -> Range<u64> {
-        let (from_ms, to_ms) = match self.plan.asks().load {
-            Load::Clients { ms } => (0, ms),
-            Load::Bursts { .. } => return start_us..u64::MAX,
+        let at = |ms: u64| start_us + ms * 1_000;
+        match self.plan.asks().load {
+            Load::Clients { ms } => start_us..at(ms),
+            Load::Bursts { .. } => start_us..u64::MAX,
             Load::Traffic { ms, warm_up_ms, ref press } => {
-                // Several polls must fit into the time, and so must a late copy.
+                // The span grows, so that it holds several polls of a slow relay, and a duplicate that comes late.
                 let poll_ms = self.plan.traffic.relay_poll_ms.unwrap_or(0).saturating_sub(1_000);
                 let delay_ms = if press.is_some() { self.plan.traffic.duplicate_delay_s * 1_000 } else { 0 };
-                (warm_up_ms + poll_ms, ms + 4 * poll_ms + delay_ms)
+                at(warm_up_ms + poll_ms)..at(ms + 4 * poll_ms + delay_ms)
             }
-        };
-        start_us + from_ms * 1_000..start_us + to_ms * 1_000
+        }
     }
 
     /// Adds the shop's numbers to the tally, unless an engine has failed.
     fn sample(&self) -> Result<Status, ShopError> {
-        let (observer, mut status) = (self.parts.observer(), Status::new(String::new()));
+        let observer = self.parts.observer();
+        let mut status = Status::new(String::new());
         self.resources.tempo.hurry();
         self.resources.tempo.note_sample();
         self.parts.report(&mut status);
@@ -131,7 +138,10 @@ impl ScratchShop {
         let mut tally = observer.tally();
         let tally = tally.get_or_insert_default();
         tally.samples.push((observer.now_us(), status.sample.clone()));
-        tally.failure.as_deref().map_or(Ok(status), |failure| Err(voided_by(failure)))
+        if let Some(failure) = &tally.failure {
+            return Err(voided_by(failure));
+        }
+        Ok(status)
     }
 
     fn show_row(&self, show: impl Fn(Measurement), row: (Value, u64), window: &Range<u64>, status: &Status) {

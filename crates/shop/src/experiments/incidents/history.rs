@@ -27,7 +27,7 @@ pub(super) async fn place(shop: &Instance, case: &Case, plan: &Plan) -> Result<(
             }
             // The customer does not get this response, and sends the request again.
             (PurchaseKind::Struck, Action::LoseResponse {}) => {
-                drop(parts.intake().place(request.clone()).await?)
+                drop(parts.intake().place(request.clone()).await?);
             }
             (PurchaseKind::Struck, fault) => request.aim = aim_of(fault),
             (PurchaseKind::Declined, _) => parts.orders().decline_with_saga(&mut request),
@@ -43,7 +43,8 @@ pub(super) async fn place(shop: &Instance, case: &Case, plan: &Plan) -> Result<(
 async fn race(intake: &Intake, requests: [PlannedOrder; 2]) -> Result<(), ShopError> {
     let overlap = Some(Arc::new(Overlap::new(requests.len(), 0)));
     let [first, second] = requests.map(|request| PlannedOrder { overlap: overlap.clone(), ..request });
-    tokio::try_join!(intake.place(first), intake.place(second)).map(drop)
+    tokio::try_join!(intake.place(first), intake.place(second))?;
+    Ok(())
 }
 
 const fn aim_of(fault: &Action) -> Option<TargetedFault> {
@@ -58,7 +59,7 @@ const fn aim_of(fault: &Action) -> Option<TargetedFault> {
 }
 
 /// Whether the tables show damage for every strike, and for no other purchase. Queries are graded against the plan.
-pub(crate) fn is_as_planned(incident: &Incident, plan: &Plan, tables: &Tables) -> bool {
+pub(super) fn is_as_planned(incident: &Incident, plan: &Plan, tables: &Tables) -> bool {
     let empty = Tables::default();
     plan.purchases.iter().all(|purchase| {
         if incident.scope == Scope::Products {

@@ -48,9 +48,10 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
     pub(crate) async fn play(&mut self, side: &SideSpec) -> Result<Vec<Pressed>, ShopError> {
         let mut pressed = Vec::new();
         for action in side.presses {
-            pressed.push(self.press(action, side.adds_order && pressed.is_empty()).await?);
+            let adds_order = side.adds_order && pressed.is_empty();
+            pressed.push(self.press(action, adds_order).await?);
         }
-        self.until(|player| player.results.iter().all(|result| result.settled).then_some(())).await?;
+        self.until_settled().await?;
         if let Some((_, traces)) = pressed.last_mut() {
             traces.clone_from(&self.traces);
         }
@@ -58,15 +59,16 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
     }
 
     /// Presses one trigger, and waits until its orders have come as far as they can.
-    pub(crate) async fn press(&mut self, action: &Action, adds_order: bool) -> Result<Pressed, ShopError> {
+    async fn press(&mut self, action: &Action, adds_order: bool) -> Result<Pressed, ShopError> {
         let parts = self.parts.clone();
         let number = self.during(parts.trigger(action.clone())).await?;
         self.follow(number, adds_order).await
     }
 
     /// Follows a trigger that was pressed.
-    pub(crate) async fn follow(&mut self, number: u64, adds_order: bool) -> Result<Pressed, ShopError> {
-        self.results.push(self.parts.results().get(number).ok_or(ShopError::Stopped)?);
+    async fn follow(&mut self, number: u64, adds_order: bool) -> Result<Pressed, ShopError> {
+        let result = self.parts.results().get(number).ok_or(ShopError::Stopped)?;
+        self.results.push(result);
         if adds_order {
             self.add_order().await?;
         }
@@ -74,7 +76,7 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
     }
 
     /// Checks that a side has ended as its texts say, and returns its code.
-    pub(crate) async fn conclude(self, scene: &SceneSpec, side: &SideSpec) -> Result<Listing, ShopError> {
+    pub(super) async fn conclude(self, scene: &SceneSpec, side: &SideSpec) -> Result<Listing, ShopError> {
         let verdict = self.results.last().ok_or(ShopError::Stopped)?;
         if let Some(error) = self.results.iter().find_map(|result| result.error.clone()) {
             return Err(ShopError::Unavailable(error));
@@ -84,7 +86,8 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
                 "The shop refused an order of the scene. Play it again.".into(),
             ));
         }
-        let (is_as_described, began) = (verdict.went_wrong() == side.breaks(), Instant::now());
+        let is_as_described = verdict.went_wrong() == side.breaks();
+        let began = Instant::now();
         while is_as_described && began.elapsed() < CODE_WAIT_MAX {
             let with_sql = |short: &Trace| self.parts.observer().tracer().trace(short.order_id);
             let traces: Vec<Trace> = self.traces.iter().filter_map(with_sql).collect();
@@ -118,7 +121,8 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
     fn latest(&self) -> Option<Pressed> {
         let result = self.results.last()?;
         // A retry that gets a stored response takes the next id, but becomes no order.
-        let replay = result.orders.last().filter(|_| result.counters.requests_replayed > 0).map(|id| id + 1);
+        let has_replay = result.counters.requests_replayed > 0;
+        let replay = if has_replay { result.orders.last().map(|id| id + 1) } else { None };
         let is_own =
             |trace: &&Trace| result.orders.contains(&trace.order_id) || replay == Some(trace.order_id);
         Some((result.clone(), self.traces.iter().filter(is_own).cloned().collect()))
@@ -133,16 +137,25 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
         }
     }
 
-    async fn until<T>(&mut self, found: impl Fn(&Self) -> Option<T>) -> Result<T, ShopError> {
+    async fn until_settled(&mut self) -> Result<(), ShopError> {
+        self.until(|player| {
+            let are_settled = player.results.iter().all(|result| result.settled);
+            if are_settled { Some(()) } else { None }
+        })
+        .await
+    }
+
+    /// Reads and shows the results and the traces again and again, until `find` returns a value.
+    async fn until<T>(&mut self, find: impl Fn(&Self) -> Option<T>) -> Result<T, ShopError> {
         loop {
-            // The results first, so that one that has settled has all its steps.
+            // The results are read before the traces, so that a result that has settled comes with all its steps.
             for result in &mut self.results {
                 *result = self.parts.results().get(result.action).ok_or(ShopError::Stopped)?;
             }
             self.traces = self.parts.observer().tracer().of_triggers();
             (self.show)(&self.results, &self.traces);
             self.check_shop()?;
-            if let Some(found) = found(self) {
+            if let Some(found) = find(self) {
                 return Ok(found);
             }
             sleep(LOOK_EVERY).await;
@@ -155,6 +168,7 @@ impl<Show: FnMut(&[ActionResult], &[Trace])> SideRunner<Show> {
             return Err(ShopError::Stopped);
         }
         let mut silent = self.parts.down().unreachable;
+        // A link that the scene itself has cut is no reason to give up.
         for result in &self.results {
             if let Some(link) = result.trigger.cut_link() {
                 silent.remove(link.name());
@@ -189,10 +203,12 @@ fn is_written(trace: &Trace) -> bool {
     trace.steps.iter().filter(|step| step.kind == StepKind::Committed).count() as u64 == LAST_VERSION
 }
 
-/// Orders whose events wait in the outbox do not settle, so an outage ends with their last commits.
+/// Whether a trigger's orders have come as far as they can. An order whose events wait in the outbox does not settle
+/// while the broker is cut off, so its last commit counts as its end.
 fn has_ended((result, traces): &Pressed) -> bool {
-    result.settled
-        || result.trigger == CUT_BROKER
-            && traces.iter().flat_map(|trace| &trace.steps).any(|step| step.in_outbox)
-            && traces.iter().all(is_written)
+    if result.settled {
+        return true;
+    }
+    let waits_in_outbox = traces.iter().flat_map(|trace| &trace.steps).any(|step| step.in_outbox);
+    result.trigger == CUT_BROKER && waits_in_outbox && traces.iter().all(is_written)
 }
