@@ -36,9 +36,9 @@ use super::setup::{SALE_KEY, SHOP_KEY};
 use super::state::Shop;
 use super::{PAGE, banners, sale, scene, testids};
 use crate::frame::keys;
-use crate::labs::state::draft::{PRESENT_KEY, encode};
 use crate::platform::reactive::{flag, piece_when, text};
-use crate::routes::{address, following};
+use crate::routes::address::{self, PRESENT_KEY, encode};
+use crate::routes::following;
 
 /// Renders the console. `has_settings` says whether the address names protections or traffic.
 pub fn page(shop: Shop, engines: Vec<EngineCard>, has_settings: bool) -> AnyView {

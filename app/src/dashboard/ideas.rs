@@ -8,9 +8,10 @@ use serde::{Deserialize, Serialize};
 
 use super::text::many;
 use crate::labs::recording::Recording;
-use crate::labs::state::draft::{START_KEY, encode};
+use crate::labs::state::draft::START_KEY;
 use crate::pictures::run_timeline::RunPicture;
 use crate::platform::embedded::Embedded;
+use crate::routes::address::encode;
 
 pub(crate) const TAB: &str = "What if";
 

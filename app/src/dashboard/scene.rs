@@ -43,12 +43,13 @@ use crate::client::shops::TEACHER;
 use crate::dashboard::stage::{self, Extras};
 use crate::frame::keys;
 use crate::frame::set_title;
-use crate::labs::state::draft::{PRESENT_KEY, SUBJECT_KEY};
+use crate::labs::state::draft::SUBJECT_KEY;
 use crate::learn::path::{PATH_KEY, Track, links};
 use crate::learn::subject::{self, Page, Subject};
 use crate::platform::browser;
 use crate::platform::reactive::{effect, flag, piece, piece_when, text};
-use crate::routes::{address, following};
+use crate::routes::address::{self, PRESENT_KEY};
+use crate::routes::following;
 use crate::ui::labels::titled;
 use crate::ui::widgets::Button;
 

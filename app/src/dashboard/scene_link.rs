@@ -7,9 +7,8 @@ use model::shop::{ActionResult, Protection, Traffic, Trigger};
 use super::PAGE;
 use super::setup::{RANDOM_FAULTS_KEY, SCENE_KEY, Setup, TRIGGER_KEY};
 use super::text::integrity;
-use crate::labs::state::draft::encode;
 use crate::learn::lessons;
-use crate::routes::address::Pairs;
+use crate::routes::address::{Pairs, encode};
 
 const OUTAGE_AT_SCALE: &str = "Watch hundreds of events drain";
 

@@ -7,8 +7,7 @@ use model::shop::{
 
 use super::text;
 use crate::dashboard::stage::triggers;
-use crate::labs::state::draft::PRESENT_KEY;
-use crate::routes::address::Pairs;
+use crate::routes::address::{PRESENT_KEY, Pairs};
 
 /// Names a trigger that is pressed once, when the page opens.
 pub const TRIGGER_KEY: &str = "trigger";

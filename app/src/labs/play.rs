@@ -6,8 +6,9 @@ use model::spec::Spec;
 
 use crate::client::runs;
 use crate::labs::state::CatalogHandle;
-use crate::labs::state::draft::{RUN_KEY, encode};
+use crate::labs::state::draft::RUN_KEY;
 use crate::platform::browser;
+use crate::routes::address::encode;
 
 /// The state of starting a run, shared by the links that report errors in one place.
 #[derive(Clone, Copy, Default)]

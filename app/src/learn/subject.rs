@@ -12,11 +12,11 @@ use self::list::SUBJECTS;
 pub(crate) use self::list::Subject;
 use super::lessons;
 use super::path::Track;
-use crate::labs::state::draft::{SUBJECT_KEY, encode};
+use crate::labs::state::draft::SUBJECT_KEY;
 use crate::platform::reactive::Each;
 use crate::platform::static_site::StaticSite;
 use crate::reference::recipes;
-use crate::routes::address;
+use crate::routes::address::{self, encode};
 use crate::routes::route::EXERCISES;
 use crate::{dashboard, labs, playground};
 

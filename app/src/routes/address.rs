@@ -5,10 +5,9 @@ use std::time::Duration;
 
 use leptos::prelude::*;
 use model::journal::wire::{View, ViewState};
+pub use model::spec::query::encode;
 
-use crate::labs::state::draft::{
-    ALL_DETAIL, DETAIL_KEY, PICKED_KEY, PICTURE_KEY, PRESENT_KEY, SHOWN_KEY, encode,
-};
+use crate::labs::state::draft::{ALL_DETAIL, DETAIL_KEY, PICKED_KEY, PICTURE_KEY, SHOWN_KEY};
 use crate::platform::browser;
 use crate::platform::reactive::effect;
 use crate::platform::static_site::StaticSite;
@@ -17,6 +16,9 @@ use crate::platform::static_site::StaticSite;
 pub type Pairs = Vec<(String, String)>;
 /// A reactive source of query pairs.
 pub type LivePairs = Arc<dyn Fn() -> Pairs + Send + Sync>;
+
+/// The key that opens a page as a presentation.
+pub(crate) const PRESENT_KEY: &str = "present";
 
 /// The minimum time between two changes of the address: browsers refuse more than 100 changes in 30 seconds.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(500);

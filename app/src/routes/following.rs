@@ -8,10 +8,9 @@ use leptos::task::spawn_local;
 use model::journal::wire::{Followed, Problem, ViewState};
 
 use crate::client::runs;
-use crate::labs::state::draft::encode;
 use crate::platform::browser;
 use crate::platform::reactive::effect;
-use crate::routes::address;
+use crate::routes::address::{self, encode};
 
 /// The query key that marks a follower screen.
 const FOLLOW_KEY: &str = "follow";

@@ -11,7 +11,7 @@ use super::draft::{Draft, STORES};
 use crate::dashboard::PAGE;
 use crate::dashboard::setup::Setup;
 use crate::dashboard::text::{cards, many};
-use crate::labs::state::draft::encode;
+use crate::routes::address::encode;
 use crate::ui::labels::capital;
 
 pub const OVERLOADED: &str = "The machine or the database was too busy for a fair comparison, so there is no conclusion. Measure again when it is idle.";

@@ -15,9 +15,9 @@ use crate::dashboard::stage::change;
 use crate::dashboard::stage::flow::{self, Host};
 use crate::dashboard::state::{Phase, Shop, storage};
 use crate::dashboard::{PAGE, session};
-use crate::labs::state::draft::encode;
 use crate::platform::browser;
 use crate::platform::reactive::{effect, flag, text};
+use crate::routes::address::encode;
 use crate::ui::units::count;
 use crate::ui::widgets::Button;
 

@@ -9,10 +9,10 @@ use crate::dashboard::scene_link::scene_address;
 use crate::dashboard::state::LiveStatus;
 use crate::dashboard::text::scenes;
 use crate::dashboard::{PAGE, testids};
-use crate::labs::state::draft::encode;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, flag, press, text};
 use crate::platform::static_site::{INSTALL_PAGE, StaticSite};
+use crate::routes::address::encode;
 
 const ALL_CONTROLS: &str = "All controls and metrics";
 const NEAREST: &str = "The nearest name is";

@@ -6,8 +6,8 @@ use crate::client::shops::TEACHER;
 use crate::dashboard::PAGE;
 use crate::dashboard::setup::{SCENE_KEY, SHOP_KEY};
 use crate::dashboard::state::{Layout, Phase, Results, ShopConnection};
-use crate::labs::state::draft::{PRESENT_KEY, encode};
 use crate::platform::reactive::effect;
+use crate::routes::address::{PRESENT_KEY, encode};
 
 /// Loads the other view when the watched shop has a scene and this page does not, or the reverse.
 pub fn keep_matching_view(connection: ShopConnection, results: Results, layout: Layout) {

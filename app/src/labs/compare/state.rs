@@ -13,13 +13,13 @@ use model::spec::{Pace, Spec};
 use crate::client::runs;
 use crate::labs::compare;
 use crate::labs::run::start_feed;
-use crate::labs::state::draft::{START_KEY, encode};
+use crate::labs::state::draft::START_KEY;
 use crate::labs::state::feed;
 use crate::labs::state::form::Form;
 use crate::labs::state::replay::Replay;
 use crate::platform::browser;
 use crate::platform::reactive::effect;
-use crate::routes::address::{self, Pairs};
+use crate::routes::address::{self, Pairs, encode};
 use crate::routes::page_data::{COMPARED_MAX, EmbeddedRun};
 use crate::ui::labels;
 

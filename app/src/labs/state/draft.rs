@@ -5,13 +5,13 @@
 
 use model::spec::catalog::Catalog;
 use model::spec::query;
-pub use model::spec::query::encode;
 use model::spec::retry::Retry;
 use model::spec::schedule::Schedule;
 use model::spec::{Engines, FieldError, FieldErrors, InjectedFault, Pace, SEED_DEFAULT, Spec};
 
 use crate::learn::path::PATH_KEY;
 pub use crate::platform::browser::PRESENTED;
+use crate::routes::address::PRESENT_KEY;
 
 /// Keys in the query that belong to the page, not to the spec.
 pub const PAGE_KEYS: [&str; 12] = [
@@ -33,8 +33,6 @@ pub const PAGE_KEYS: [&str; 12] = [
 pub const RUN_KEY: &str = "run";
 /// Sent by a form that is submitted before hydration; the run then starts as soon as the page is hydrated.
 pub const START_KEY: &str = "start";
-/// The key that opens a page as a presentation.
-pub(crate) const PRESENT_KEY: &str = "present";
 /// The key of the number of entries that are shown.
 pub(crate) const SHOWN_KEY: &str = "shown";
 /// The key of the selected entry.

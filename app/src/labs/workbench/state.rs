@@ -20,7 +20,7 @@ use crate::client::runs;
 use crate::labs::panels::explanation;
 use crate::labs::predict::Guess;
 use crate::labs::state::draft::{
-    ALL_DETAIL, DETAIL_KEY, Draft, RUN_KEY, START_KEY, SUBJECT_KEY, SYMPTOM_KEY, encode,
+    ALL_DETAIL, DETAIL_KEY, Draft, RUN_KEY, START_KEY, SUBJECT_KEY, SYMPTOM_KEY,
 };
 use crate::labs::state::form::Form;
 use crate::labs::state::manual::ManualMode;
@@ -30,7 +30,7 @@ use crate::learn::subject::Subject;
 use crate::platform::browser;
 use crate::platform::reactive::effect;
 use crate::reference::symptoms;
-use crate::routes::address;
+use crate::routes::address::{self, encode};
 use crate::routes::lazy::once_alive;
 use crate::testids;
 use crate::ui::labels::not_started;

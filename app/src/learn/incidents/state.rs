@@ -7,12 +7,11 @@ use model::shop::incidents::{Attempt, CASE_KEY, Case, CaseFile, Choice, Incident
 use super::work::{CaseShop, Work};
 use crate::client::incidents;
 use crate::client::transport::Failure;
-use crate::labs::state::draft::encode;
 use crate::learn::path::{Track, progress};
 use crate::platform::browser::{self, work};
 use crate::platform::reactive::effect;
 use crate::platform::static_site::StaticSite;
-use crate::routes::address::{self, Pairs};
+use crate::routes::address::{self, Pairs, encode};
 
 /// The state of the fix that was deployed last.
 #[derive(Clone)]

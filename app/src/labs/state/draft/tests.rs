@@ -3,6 +3,7 @@
 use model::spec::catalog::{EngineCard, LabCard, ScenarioCard, Setting, StrategyCard};
 
 use super::*;
+use crate::routes::address::encode;
 
 fn setting(name: &str, default: u64) -> Setting {
     Setting {
