@@ -38,8 +38,8 @@ async fn one_comparison_runs_at_a_time_and_the_teachers_goes_first() {
     assert_eq!(started.header("location"), format!("/api/v1/systems/{of_guest}/1"));
     refused(429, "system-busy", &guest.call("POST", &of_guest, "").await);
     let running = until(&guest, &guests, |it| it["rows"][0]["orders"].as_u64() > Some(0)).await;
-    for field in ["products", "orders_per_s", "p95_ms", "retries", "refused"] {
-        assert!(running["rows"][0][field].is_u64(), "{field}: {running}");
+    for field in ["/products", "/orders_per_s", "/p95_ms", "/counters/retries", "/counters/refused"] {
+        assert!(running["rows"][0].pointer(field).is_some_and(Value::is_u64), "{field}: {running}");
     }
 
     expect(202, teacher.call("POST", &of_teacher, "{}").await);

@@ -110,8 +110,8 @@ fn workload(products: u64) -> String {
 /// The other numbers of a row, and the reason for them in a few words.
 fn details_text(comparison: &Comparison, row: &Measurement) -> String {
     let mut parts = vec![format!("p95 {}", many(row.p95_ms, "ms", "ms"))];
-    parts.extend((row.retries > 0).then(|| many(row.retries, "retry", "retries")));
-    parts.extend((row.refused > 0).then(|| format!("{} refused", row.refused)));
+    parts.extend((row.counters.retries > 0).then(|| many(row.counters.retries, "retry", "retries")));
+    parts.extend((row.counters.refused > 0).then(|| format!("{} refused", row.counters.refused)));
     // The last row may still change.
     let is_final = comparison.finished || comparison.rows.last() != Some(row);
     parts.extend(match comparison.reason(row).filter(|_| is_final) {

@@ -7,7 +7,7 @@ mod questions;
 
 use serde::{Deserialize, Serialize};
 
-pub use self::conclusion::{Conclusion, Pace, Statement};
+pub use self::conclusion::{Conclusion, Statement};
 pub use self::locks::{NO_ROW_LOCKS, Reason};
 pub use self::plan::{Key, ORDERS_PER_S_MAX, Plan, Request, VALUES};
 pub use self::questions::{Load, Measure, Press, QUESTIONS, Question, Source};
@@ -86,14 +86,8 @@ pub struct Measurement {
     pub orders: u64,
     /// Orders placed in a second of the measured time.
     pub orders_per_s: u64,
-    /// The standard error of `orders_per_s`.
-    pub noise_per_s: u64,
     /// The 95th percentile of the response time, with retries and refused orders, in milliseconds.
     pub p95_ms: u64,
-    /// Attempts that failed and were repeated.
-    pub retries: u64,
-    /// Orders that failed in every attempt.
-    pub refused: u64,
     /// The most payment checks that ran at the same time.
     pub checks_at_once: u64,
 }

@@ -130,10 +130,7 @@ impl Tally {
             products,
             orders: (self.placed_at.len() as u64).saturating_sub(counters.requests_replayed),
             orders_per_s: whole(Source::Orders).unwrap_or(0.0).round() as u64,
-            noise_per_s: noise(Source::Orders).round() as u64,
             p95_ms: percentile(self.response_times.clone(), 95).unwrap_or(0.0) as u64,
-            retries: counters.retries,
-            refused: counters.refused,
             checks_at_once: self.checks_at_once(),
         }
     }
@@ -217,17 +214,17 @@ mod tests {
     use super::*;
 
     /// The rate and its noise in six seconds, with an order at each of these times.
-    fn rate(times_ms: impl Iterator<Item = u64>) -> (Option<f64>, u64) {
+    fn rate(times_ms: impl Iterator<Item = u64>) -> (Option<f64>, f64) {
         let samples = vec![(0, Sample::default()), (9_000_000, Sample::default())];
         let tally = Tally { placed_at: times_ms.map(|ms| ms * 1_000).collect(), samples, ..Tally::default() };
         let row = tally.row(&Plan::default(), (Value::Null, 1), &(0..6_000_000), &Status::new(String::new()));
-        (row.result, row.noise_per_s)
+        (row.result, row.noise)
     }
 
     #[test]
     fn late_orders_do_not_raise_the_rate_and_a_stall_shows_as_noise() {
-        assert_eq!(rate((0..8_000).step_by(100)), (Some(10.0), 0));
-        assert_eq!(rate((0..3_000).step_by(10)), (Some(50.0), 22));
+        assert_eq!(rate((0..8_000).step_by(100)), (Some(10.0), 0.0));
+        assert_eq!(rate((0..3_000).step_by(10)), (Some(50.0), 22.4));
     }
 
     #[test]

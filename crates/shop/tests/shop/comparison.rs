@@ -43,7 +43,7 @@ async fn compare(shop: &TestShop, request: Value) -> Comparison {
 
 fn check_locks(comparison: &Comparison) {
     for row in &comparison.rows {
-        assert!(row.orders + row.refused >= CLIENTS && row.p95_ms >= 80, "{row:?}");
+        assert!(row.orders + row.counters.refused >= CLIENTS && row.p95_ms >= 80, "{row:?}");
         assert_eq!(row.wrong_rows > 0, (row.stock, row.products) == (Stock::None, CONTENDED), "{row:?}");
         let checks_max = match (row.stock, row.products) {
             (Stock::None | Stock::Optimistic | Stock::AtomicUpdate, _) => CLIENTS,
@@ -54,7 +54,7 @@ fn check_locks(comparison: &Comparison) {
         assert!((1..=checks_max).contains(&row.checks_at_once), "{row:?}");
         if (row.stock, row.products) == (Stock::Optimistic, CONTENDED) {
             // Of the attempts whose checks overlap, at most one finds its version unchanged.
-            assert!(row.retries + row.refused >= row.checks_at_once - 1, "{row:?}");
+            assert!(row.counters.retries + row.counters.refused >= row.checks_at_once - 1, "{row:?}");
         }
     }
 }

@@ -14,19 +14,6 @@ const STANDARD_ERRORS_MIN: f64 = 3.0;
 /// standard errors do not show how the machine's load has changed in between.
 const DIFFERENCE_MIN: f64 = 0.3;
 
-/// One row's throughput against another's.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemPace"))]
-#[serde(rename_all = "kebab-case")]
-pub enum Pace {
-    /// Clearly more orders a second.
-    Faster,
-    /// The measurement cannot tell the two apart.
-    WithinNoise,
-    /// Clearly fewer orders a second.
-    Slower,
-}
-
 /// One finding of a comparison.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemStatement"))]
@@ -37,21 +24,12 @@ pub struct Statement {
     pub reason: String,
 }
 
-/// What a comparison's rows show. Only a comparison of the locks has the three paces, each against the row lock.
+/// What a comparison's rows show.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(rename = "SystemConclusion"))]
 pub struct Conclusion {
     /// The findings, as sentences. Those about wrong rows come first.
     pub statements: Vec<Statement>,
-    /// Optimistic locking, on 16 products.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub optimistic_spread: Option<Pace>,
-    /// Optimistic locking, on one product.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub optimistic_contended: Option<Pace>,
-    /// The atomic update, on one product.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub atomic_contended: Option<Pace>,
 }
 
 impl Comparison {
@@ -65,22 +43,23 @@ impl Comparison {
     fn conclude(&self) -> Conclusion {
         let against_row_lock =
             [(Stock::Optimistic, SPREAD), (Stock::Optimistic, CONTENDED), (Stock::AtomicUpdate, CONTENDED)];
-        let locks = against_row_lock.map(|(stock, products)| self.against_row_lock(stock, products));
-        let [optimistic_spread, optimistic_contended, atomic_contended] =
-            locks.each_ref().map(|it| Some(it.as_ref()?.0));
+        let lock_rankings: Vec<Statement> = against_row_lock
+            .into_iter()
+            .filter_map(|(stock, products)| self.against_row_lock(stock, products))
+            .collect();
         let mut statements: Vec<Statement> =
             self.rows.iter().filter_map(|row| self.wrong_rows(row)).collect();
-        if locks.iter().any(Option::is_some) {
-            statements.extend(locks.into_iter().flatten().map(|(_, statement)| statement));
-        } else {
+        if lock_rankings.is_empty() {
             let workloads = self.rows.chunks(self.plan.values.len().max(1));
             let pairs = workloads.flat_map(|rows| rows.windows(2));
             let fair_pairs = pairs.filter(|pair| !self.flatters_wrong_value(&pair[0], &pair[1]));
             statements.extend(fair_pairs.map(|pair| self.step(&pair[0], &pair[1])));
+        } else {
+            statements.extend(lock_rankings);
         }
         statements.extend(self.rows.iter().filter_map(|row| (self.plan.asks().explain)(self, row)));
         statements.dedup();
-        Conclusion { statements, optimistic_spread, optimistic_contended, atomic_contended }
+        Conclusion { statements }
     }
 
     /// The order of two rows' results; `None` if the measurement cannot tell them apart.
@@ -244,10 +223,7 @@ pub(super) mod tests {
             products,
             orders: 2 * result as u64,
             orders_per_s: result as u64,
-            noise_per_s: noise as u64,
             p95_ms: 0,
-            retries: 0,
-            refused: 0,
             checks_at_once: 0,
         }
     }

@@ -4,12 +4,23 @@ use std::cmp::Ordering;
 
 use text::counted;
 
-use super::{CLIENTS, CONTENDED, Comparison, Key, Load, Measurement, Pace, Statement};
+use super::{CLIENTS, CONTENDED, Comparison, Key, Load, Measurement, Statement};
 use crate::shop::{Protection, Stock, stock_name};
 
 /// Says why SQLite's "row lock" is none.
 pub const NO_ROW_LOCKS: &str =
     "SQLite has no row locks, so its lock stops the orders for all products. PostgreSQL locks one row.";
+
+/// One row's throughput against another's.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Pace {
+    /// Clearly more orders a second.
+    Faster,
+    /// The measurement cannot tell the two apart.
+    WithinNoise,
+    /// Clearly fewer orders a second.
+    Slower,
+}
 
 /// What explains a row's throughput.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -48,7 +59,7 @@ impl Comparison {
     }
 
     /// One protection against the row lock, if the comparison has measured the throughput of both.
-    pub(super) fn against_row_lock(&self, stock: Stock, products: u64) -> Option<(Pace, Statement)> {
+    pub(super) fn against_row_lock(&self, stock: Stock, products: u64) -> Option<Statement> {
         if self.plan.vary != Key::Protection(Protection::Stock)
             || !matches!(self.plan.asks().load, Load::Clients { .. })
         {
@@ -92,21 +103,21 @@ impl Comparison {
             }
             (Pace::WithinNoise | Pace::Slower, Some(Reason::WastedAttempts), _) => format!(
                 "Only one of the overlapping attempts can win. Optimistic locking repeated {}, and refused {}.",
-                counted(row.retries, "attempt"),
-                counted(row.refused, "order")
+                counted(row.counters.retries, "attempt"),
+                counted(row.counters.refused, "order")
             ),
             _ => String::new(),
         };
-        Some((pace, Statement { claim, reason }))
+        Some(Statement { claim, reason })
     }
 
     /// The reason for a row's throughput; `None` unless its retries and overlapping checks bear one out.
     pub fn reason(&self, row: &Measurement) -> Option<Reason> {
         let (at_once, is_spread) = (row.checks_at_once, row.products > CONTENDED);
-        let holds_nothing = at_once > self.connections && row.retries == 0;
+        let holds_nothing = at_once > self.connections && row.counters.retries == 0;
         Some(match row.stock {
             Stock::Optimistic if holds_nothing => Reason::NoConflicts,
-            Stock::Optimistic if at_once > 1 && row.retries > row.orders => Reason::WastedAttempts,
+            Stock::Optimistic if at_once > 1 && row.counters.retries > row.orders => Reason::WastedAttempts,
             Stock::AtomicUpdate if holds_nothing => Reason::CheckOutsideLock,
             Stock::RowLock | Stock::DistributedLock | Stock::SingleWriter if !is_spread && at_once == 1 => {
                 Reason::OneAtATime
@@ -125,6 +136,7 @@ mod tests {
     use super::super::SPREAD;
     use super::super::conclusion::tests::row;
     use super::*;
+    use crate::shop::Counters;
 
     fn on(store: &str, rows: Vec<Measurement>) -> Comparison {
         Comparison { rows, store: store.into(), connections: 6, writers: 4, ..Comparison::default() }
@@ -142,9 +154,11 @@ mod tests {
             let mut comparison = on(store, vec![optimistic, row("row-lock", SPREAD, 100.0, 0.0)]);
             comparison.finish(None);
             let conclusion = comparison.conclusion.expect("a conclusion");
-            let Statement { claim, reason } = &conclusion.statements[0];
+            let [Statement { claim, reason }] = conclusion.statements.as_slice() else {
+                panic!("two rows give one statement: {conclusion:?}");
+            };
+            assert!(claim.starts_with("On 16 products, optimistic locking "), "{claim}");
             assert!(claim.contains(words) && reason.is_empty() != (pace == Pace::Faster), "{claim} {reason}");
-            assert_eq!((conclusion.optimistic_spread, conclusion.atomic_contended), (Some(pace), None));
         }
     }
 
@@ -169,7 +183,8 @@ mod tests {
             ("postgres", Stock::Optimistic, CONTENDED, 16, 3, None),
             ("postgres", Stock::AtomicUpdate, CONTENDED, 1, 0, None),
         ] {
-            let row = Measurement { checks_at_once, retries, ..row(stock.name(), products, 20.0, 0.0) };
+            let counters = Counters { retries, ..Counters::default() };
+            let row = Measurement { checks_at_once, counters, ..row(stock.name(), products, 20.0, 0.0) };
             assert_eq!(on(store, Vec::new()).reason(&row), expected, "{store}: {row:?}");
         }
     }
