@@ -9,6 +9,7 @@ mod lesson_scenes;
 mod page_data;
 mod recordings;
 pub mod samples;
+mod shared_runs;
 pub mod site;
 
 use any_spawner::Executor;

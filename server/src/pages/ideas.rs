@@ -3,7 +3,7 @@
 //! An idea's texts describe a built-in question, so the idea keeps that question if a teacher replaces the lesson.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, LazyLock};
+use std::sync::LazyLock;
 
 use app::dashboard::ideas::{IDEA_RUNS, Idea, IdeaMenu, IdeaRun, Label};
 use app::labs::recording::Recording;
@@ -18,6 +18,7 @@ use model::teaching::lesson_file::{Lessons, Question};
 use serde::Deserialize;
 
 use super::recordings::{DISTURBED, run};
+use super::shared_runs::IfAbandoned;
 use crate::http::problem::ApiError;
 use crate::state::AppState;
 
@@ -53,16 +54,12 @@ pub(super) async fn idea_run(
     let id = format!("{lesson}/{question}");
     let known = FILE.ideas.get(&id).zip(Lessons::built_in().question(&id));
     let (idea, question) = known.ok_or_else(|| ApiError::NoSuchPath(format!("{IDEA_RUNS}/{id}")))?;
-    let pending = state.samples.ideas.once(id, record(state.lab.clone(), idea, question));
-    let recorded = pending.await.map_err(ApiError::EngineUnreachable)?;
-    Ok(Json(IdeaRun::clone(&recorded)))
+    let work = record(state.lab.clone(), idea, question);
+    let pending = state.samples.ideas.join_or_start(id, IfAbandoned::Finish, work);
+    Ok(Json(pending.await.map_err(ApiError::EngineUnreachable)?))
 }
 
-async fn record(
-    lab: LabRunner,
-    idea: &'static Idea,
-    question: &'static Question,
-) -> Result<Arc<IdeaRun>, String> {
+async fn record(lab: LabRunner, idea: &'static Idea, question: &'static Question) -> Result<IdeaRun, String> {
     let catalog = lab.catalog();
     let spec = Spec { pace: Pace::Instant, ..lab_runner::content::lessons::spec(&question.run, &catalog)? };
     let recording = if catalog.missing_engine(&spec).is_some() {
@@ -72,7 +69,7 @@ async fn record(
         confirmed(idea.label, question, &entries, &catalog).ok_or_else(|| DISTURBED.to_owned())?
     };
     let assumptions = if idea.label == Label::Works { assumptions(&spec, &catalog) } else { Vec::new() };
-    Ok(Arc::new(IdeaRun::new(idea.clone(), spec, recording, assumptions, &catalog)))
+    Ok(IdeaRun::new(idea.clone(), spec, recording, assumptions, &catalog))
 }
 
 /// Draws a run, if it supports the label and shows the question's answer and facts.

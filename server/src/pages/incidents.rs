@@ -2,21 +2,19 @@
 
 mod query;
 
-use std::collections::HashMap;
-use std::sync::{Mutex, PoisonError};
-
 use app::routes::address::{Pairs, value};
 use axum::extract::{Path, Query, State};
 use axum::http::HeaderMap;
 use axum::routing::{get, post};
 use axum::{Json, Router};
 use futures::FutureExt;
-use futures::future::{BoxFuture, Shared};
+use futures::future::BoxFuture;
 use model::shop::incidents::{Attempt, CASE_KEY, CaseFile, Incident, PAGE, RUNS, SEED_KEY, Seed};
 use shop::{ShopError, record_attempt, record_case, record_seeded_attempt, record_seeded_case};
 use text::clip;
 use tokio::sync::Semaphore;
 
+use super::shared_runs::{IfAbandoned, SharedRun, SharedRuns};
 use crate::http::problem::ApiError;
 use crate::state::AppState;
 
@@ -24,36 +22,20 @@ use crate::state::AppState;
 const SHOPS_MAX: usize = 8;
 static SHOPS: Semaphore = Semaphore::const_new(SHOPS_MAX);
 
-/// A run that any number of requests can wait for. It fails with a sentence.
-type Run<T> = Shared<BoxFuture<'static, Result<T, String>>>;
-
-/// The latest run at each path. Only the paths of known cases, seeds and fixes become keys.
-#[derive(Debug, Default)]
-struct Runs<T>(Mutex<HashMap<String, Run<T>>>);
-
-impl<T: Clone + Send + Sync + 'static> Runs<T> {
-    /// Starts a run unless one is in progress or has succeeded. Its task outlives a learner who leaves, and stops its shop.
-    fn join_or_start(&self, path: String, record: BoxFuture<'static, Result<T, ShopError>>) -> Run<T> {
-        let mut runs = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = runs.get(&path).filter(|run| !matches!(run.peek(), Some(Err(_)))) {
-            return known.clone();
-        }
-        let task = tokio::spawn(async move {
-            let _shop = SHOPS.acquire().await;
-            let recorded = record.await.map_err(|error| error.to_string());
-            recorded.inspect_err(|error| tracing::warn!(%error, "a run of an incident failed"))
-        });
-        let run = async move { task.await.unwrap_or_else(|error| Err(error.to_string())) }.boxed().shared();
-        runs.insert(path, run.clone());
-        run
-    }
-}
-
-/// The runs of all incidents.
+/// The runs of all incidents, by their paths. Only the paths of known cases, seeds and fixes become keys.
+///
+/// A run finishes even if its learner leaves, because it has to stop its shop.
 #[derive(Debug, Default)]
 pub(super) struct IncidentRuns {
-    cases: Runs<CaseFile>,
-    attempts: Runs<Attempt>,
+    cases: SharedRuns<CaseFile>,
+    attempts: SharedRuns<Attempt>,
+}
+
+/// Waits until fewer than [`SHOPS_MAX`] shops run, and then records.
+async fn in_turn<T>(record: BoxFuture<'static, Result<T, ShopError>>) -> Result<T, String> {
+    let _shop = SHOPS.acquire().await;
+    let recorded = record.await.map_err(|error| error.to_string());
+    recorded.inspect_err(|error| tracing::warn!(%error, "a run of an incident failed"))
 }
 
 pub(super) fn routes() -> Router<AppState> {
@@ -112,30 +94,33 @@ impl CaseShop {
         Self { seed: self.seed.map(Seed::next), ..self }
     }
 
-    fn run(self, state: &AppState) -> Run<CaseFile> {
+    fn run(self, state: &AppState) -> SharedRun<CaseFile> {
         let Self { incident, index, seed } = self;
-        let (lab, case) = (state.lab.clone(), &incident.cases[index]);
+        let lab = state.lab.clone();
+        let case = &incident.cases[index];
         let record = match seed {
             Some(seed) => record_seeded_case(lab, incident, case, seed).boxed(),
             None => record_case(lab, incident, case).boxed(),
         };
-        state.samples.incidents.cases.join_or_start(Seed::add_to(seed, &incident.case_path(index)), record)
+        let path = Seed::add_to(seed, &incident.case_path(index));
+        state.samples.incidents.cases.join_or_start(path, IfAbandoned::Finish, in_turn(record))
     }
 
-    fn run_attempt(self, state: &AppState, fix: &str) -> Result<Run<Attempt>, ApiError> {
+    fn run_attempt(self, state: &AppState, fix: &str) -> Result<SharedRun<Attempt>, ApiError> {
         let Self { incident, index, seed } = self;
         let choice = incident.choices.iter().copied().find(|choice| choice.name == fix).ok_or_else(|| {
             let fixes: Vec<&str> = incident.choices.iter().map(|choice| choice.name).collect();
             let path = incident.case_path(index);
             ApiError::NoSuchPath(format!("{path}/{}: the fixes are {}", clip(fix), fixes.join(", ")))
         })?;
-        let (lab, case) = (state.lab.clone(), &incident.cases[index]);
+        let lab = state.lab.clone();
+        let case = &incident.cases[index];
         let record = match seed {
             Some(seed) => record_seeded_attempt(lab, incident, case, seed, choice).boxed(),
             None => record_attempt(lab, incident, case, choice).boxed(),
         };
         let path = Seed::add_to(seed, &incident.attempt_path(index, choice));
-        Ok(state.samples.incidents.attempts.join_or_start(path, record))
+        Ok(state.samples.incidents.attempts.join_or_start(path, IfAbandoned::Finish, in_turn(record)))
     }
 }
 
@@ -171,18 +156,4 @@ async fn deploy(
     let graded = attempt(State(state.clone()), Path(path), query).await?;
     state.class.roster.record_fix(&headers, &page, graded.solution.is_some());
     Ok(graded)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test]
-    async fn failed_run_is_repeated_and_a_successful_one_is_shared() {
-        let runs = Runs::<u8>::default();
-        let run = |result| runs.join_or_start("/case".to_owned(), std::future::ready(result).boxed());
-        assert!(run(Err(ShopError::Stopped)).await.is_err());
-        assert_eq!(tokio::join!(run(Ok(1)), run(Ok(2))), (Ok(1), Ok(1)));
-        assert_eq!(run(Ok(3)).await, Ok(1));
-    }
 }

@@ -1,6 +1,9 @@
 //! Measures the comparison in the lesson on optimistic locking, once for all learners.
 //!
 //! The measurement runs on PostgreSQL if the server has one, because SQLite has no row locks.
+//!
+//! It does not use `SharedRuns`, because no request waits for its result: the page polls the rows while they grow, and a
+//! learner can replace a finished measurement.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

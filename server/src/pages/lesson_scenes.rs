@@ -1,7 +1,5 @@
 //! Records the scene with which a lesson opens, once for all learners.
 
-use std::collections::HashMap;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use app::learn::lesson::plan::{RECORDINGS, Recording};
@@ -15,9 +13,9 @@ use model::shop::scenes::{SceneSpec, SideSpec};
 use model::spec::{Pace, Spec};
 use model::teaching::lesson_file::LessonFile;
 use shop::{ShopError, record_side};
-use tokio::sync::watch;
 use tokio::time::timeout;
 
+use super::shared_runs::{IfAbandoned, SharedRuns};
 use crate::http::problem::ApiError;
 use crate::state::AppState;
 
@@ -26,12 +24,9 @@ const PAGE_WAIT_MAX: Duration = Duration::from_secs(10);
 /// How long that fetch waits.
 const FETCH_WAIT_MAX: Duration = Duration::from_secs(75);
 
-/// A recording, or the reason why there is none.
-type Outcome = Result<Recording, String>;
-
-/// By lesson, the outcome of its latest recording; `None` while that runs.
+/// The recordings, by the name of their lesson.
 #[derive(Debug, Default)]
-pub(super) struct LessonScenes(Mutex<HashMap<String, watch::Receiver<Option<Outcome>>>>);
+pub(super) struct LessonScenes(SharedRuns<Recording>);
 
 impl LessonScenes {
     /// Returns the recording for a lesson's document, if it is ready in time.
@@ -41,33 +36,19 @@ impl LessonScenes {
         self.wait(lab, lesson, PAGE_WAIT_MAX).await.ok()
     }
 
-    async fn wait(&self, lab: &LabRunner, lesson: &LessonFile, limit: Duration) -> Outcome {
-        let mut recording = self.join_or_start(lab, lesson);
-        // Without an outcome after the wait, the recording is late or its task has died.
-        drop(timeout(limit, recording.wait_for(Option::is_some)).await);
-        let outcome = recording.borrow().clone();
-        outcome.unwrap_or_else(|| Err("The recording did not end in time.".to_owned()))
-    }
-
-    /// Starts a recording unless one runs or has succeeded. Its task outlives a learner who leaves, and stops its shops.
-    fn join_or_start(&self, lab: &LabRunner, lesson: &LessonFile) -> watch::Receiver<Option<Outcome>> {
-        let mut recordings = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = recordings.get(&lesson.name) {
-            let is_running = known.has_changed().is_ok();
-            if known.borrow().as_ref().map_or(is_running, Result::is_ok) {
-                return known.clone();
-            }
+    async fn wait(&self, lab: &LabRunner, lesson: &LessonFile, limit: Duration) -> Result<Recording, String> {
+        let lab = lab.clone();
+        let file = lesson.clone();
+        let work = async move {
+            let recorded = record(&lab, &file).await.map_err(|error| error.to_string());
+            recorded.inspect_err(|error| tracing::warn!(lesson = file.name, error, "a lesson has no scene"))
+        };
+        // The recording outlives this wait: it has to stop its shops, and a page that gives up fetches it later.
+        let recording = self.0.join_or_start(lesson.name.clone(), IfAbandoned::Finish, work);
+        match timeout(limit, recording).await {
+            Ok(recorded) => recorded,
+            Err(_elapsed) => Err("The recording did not end in time.".to_owned()),
         }
-        let (lab, file, (sender, receiver)) = (lab.clone(), lesson.clone(), watch::channel(None));
-        tokio::spawn(async move {
-            let outcome = record(&lab, &file).await.map_err(|error| error.to_string());
-            if let Err(error) = &outcome {
-                tracing::warn!(lesson = file.name, error, "a lesson has no scene");
-            }
-            sender.send_replace(Some(outcome));
-        });
-        recordings.insert(lesson.name.clone(), receiver.clone());
-        receiver
     }
 }
 

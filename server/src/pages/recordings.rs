@@ -2,20 +2,20 @@
 //!
 //! These runs are not stored or listed. A failed recording is made again on the next request.
 
-use std::collections::{BTreeMap, HashMap};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use app::labs::recording::{Recording, Recordings, question_key};
 use app::routes::route::Route;
 use axum::Json;
 use axum::extract::{Path, State};
-use futures::future::{BoxFuture, FutureExt, Shared};
 use lab_runner::LabRunner;
 use model::journal::event::Entry;
 use model::spec::{Pace, Spec};
 use model::teaching::lesson_file::Question;
 
+use super::shared_runs::{IfAbandoned, SharedRun, SharedRuns};
 use crate::http::problem::ApiError;
 use crate::state::AppState;
 
@@ -28,20 +28,11 @@ const LAB_WAIT_MAX: Duration = Duration::from_secs(3);
 /// The reason for refusing a run that does not show what its texts say.
 pub(super) const DISTURBED: &str = "The run was disturbed, and did not go as planned.";
 
-/// A recording, or the sentence that says why it failed.
-type Outcome<T = Recording> = Result<Arc<T>, String>;
-/// A recording that any number of requests can wait for.
-type Pending<T = Recording> = Shared<BoxFuture<'static, Outcome<T>>>;
+type Pending = SharedRun<Arc<Recording>>;
 
-/// The recordings by key. The catalog limits their number.
-#[derive(Debug)]
-pub(crate) struct Recorder<T = Recording>(Mutex<HashMap<String, Pending<T>>>);
-
-impl<T> Default for Recorder<T> {
-    fn default() -> Self {
-        Self(Mutex::default())
-    }
-}
+/// The recordings, by the full id of their question or the name of their scenario.
+#[derive(Debug, Default)]
+pub(crate) struct Recorder(SharedRuns<Arc<Recording>>);
 
 impl Recorder {
     /// Returns the recordings of a page that are ready in time.
@@ -72,7 +63,7 @@ impl Recorder {
             let Some(question) = lessons.question(&key) else { continue };
             if is_quick(&part.spec)
                 || catalog.missing_engine(&part.spec).is_some()
-                || self.has(&full_id(name, question))
+                || self.0.has_succeeded(&full_id(name, question))
             {
                 all.push((key, self.question(lab, name, question)));
             }
@@ -80,15 +71,13 @@ impl Recorder {
         all
     }
 
-    fn has(&self, key: &str) -> bool {
-        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        all.get(key).and_then(Shared::peek).is_some_and(Result::is_ok)
-    }
-
     fn question(&self, lab: &LabRunner, lesson: &str, question: &Question) -> Pending {
-        let (key, lab, question) = (full_id(lesson, question), lab.clone(), question.clone());
-        self.once(key, async move {
-            let (catalog, right) = (lab.catalog(), question.right());
+        let key = full_id(lesson, question);
+        let lab = lab.clone();
+        let question = question.clone();
+        self.0.join_or_start(key, IfAbandoned::Finish, async move {
+            let catalog = lab.catalog();
+            let right = question.right();
             let spec = lab_runner::content::lessons::spec(&question.run, &catalog)?;
             if catalog.missing_engine(&spec).is_some() {
                 return Ok(Arc::new(Recording::without_run(right)));
@@ -113,29 +102,11 @@ impl Recorder {
                     let entries = run(&lab, &spec).await?;
                     Ok(Arc::new(Recording::of_example(&entries, &lab.catalog())))
                 };
-                all.push((card.name.clone(), self.once(card.name.clone(), record)));
+                let pending = self.0.join_or_start(card.name.clone(), IfAbandoned::Finish, record);
+                all.push((card.name.clone(), pending));
             }
         }
         all
-    }
-}
-
-impl<T: Send + Sync + 'static> Recorder<T> {
-    /// Starts `record`, unless this key has a recording or is getting one.
-    pub(super) fn once(
-        &self,
-        key: String,
-        record: impl Future<Output = Outcome<T>> + Send + 'static,
-    ) -> Pending<T> {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(pending) = all.get(&key).filter(|pending| pending.peek().is_none_or(Result::is_ok)) {
-            return pending.clone();
-        }
-        let pending = record.boxed().shared();
-        // The task finishes the recording even if its first visitor leaves.
-        tokio::spawn(pending.clone());
-        all.insert(key, pending.clone());
-        pending
     }
 }
 
@@ -172,31 +143,4 @@ pub(super) async fn question_run(
     let pending = state.samples.recorder.question(&state.lab, &lesson, question);
     let recording = pending.await.map_err(ApiError::EngineUnreachable)?;
     Ok(Json(Recording::clone(&recording)))
-}
-
-#[cfg(test)]
-mod tests {
-    use futures::future::join_all;
-
-    use super::*;
-
-    async fn succeeds(right: usize) -> Outcome {
-        tokio::task::yield_now().await;
-        Ok(Arc::new(Recording::without_run(right)))
-    }
-
-    #[tokio::test]
-    async fn sixty_visitors_share_the_first_recording() {
-        let recorder = Recorder::<Recording>::default();
-        let all = join_all((0..60).map(|visitor| recorder.once("a".into(), succeeds(visitor)))).await;
-        assert!(all.into_iter().all(|outcome| outcome.unwrap().right == Some(0)));
-        assert_eq!(recorder.once("a".into(), succeeds(1)).await.unwrap().right, Some(0));
-    }
-
-    #[tokio::test]
-    async fn failed_recording_is_made_again() {
-        let recorder = Recorder::<Recording>::default();
-        assert!(recorder.once("a".into(), async { Err(String::new()) }).await.is_err());
-        assert_eq!(recorder.once("a".into(), succeeds(1)).await.unwrap().right, Some(1));
-    }
 }

@@ -1,19 +1,23 @@
 //! Runs each lab's classic failure and each challenge once, for their pages; these runs are not stored or listed.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use app::dashboard::ideas::IdeaRun;
 use lab_runner::LabRunner;
 use model::journal::event::Entry;
 use model::spec::catalog::Catalog;
 use model::spec::schedule::Schedule;
 use model::spec::{Pace, Spec};
 use model::teaching::challenge::Challenge;
+use tokio::time::timeout;
 
 use super::incidents::IncidentRuns;
 use super::lesson_comparison::LessonComparison;
 use super::lesson_scenes::LessonScenes;
+use super::recordings::Recorder;
+use super::shared_runs::{IfAbandoned, SharedRuns};
 
 /// The time limit of a challenge's rehearsal, with its wait for the others.
 const REHEARSAL_MAX: Duration = Duration::from_secs(20);
@@ -22,15 +26,18 @@ const REHEARSAL_MAX: Duration = Duration::from_secs(20);
 #[derive(Debug, Default)]
 pub struct Samples {
     /// The runs that questions and labs open on.
-    pub(super) recorder: super::recordings::Recorder,
-    pub(super) ideas: super::recordings::Recorder<app::dashboard::ideas::IdeaRun>,
+    pub(super) recorder: Recorder,
+    /// By the id of the idea's question.
+    pub(super) ideas: SharedRuns<IdeaRun>,
     /// By scenario.
     journals: Mutex<HashMap<String, Vec<Entry>>>,
     pub(super) incidents: IncidentRuns,
     pub(super) lesson_scenes: LessonScenes,
     pub(super) lesson_comparison: LessonComparison,
-    /// By challenge. The lock is held during a run, so that a class which opens one challenge causes one run.
-    rehearsals: tokio::sync::Mutex<HashMap<String, Vec<Entry>>>,
+    /// By challenge.
+    rehearsals: SharedRuns<Vec<Entry>>,
+    /// Held during a rehearsal, so that only one runs at a time.
+    rehearsal_turn: Arc<tokio::sync::Mutex<()>>,
 }
 
 impl Samples {
@@ -54,19 +61,18 @@ impl Samples {
 
     /// Returns the journal of a whole run of a challenge, or no entries if it cannot be made now.
     pub(crate) async fn rehearsal(&self, lab: &LabRunner, challenge: &Challenge) -> Vec<Entry> {
-        let rehearse = async {
-            let mut rehearsals = self.rehearsals.lock().await;
-            if !rehearsals.contains_key(&challenge.name) {
-                let spec =
-                    Spec { schedule: Schedule::Recorded { choices: Vec::new() }, ..challenge.game_spec() };
-                let entries = lab.run_headless(spec, |_| ()).await;
-                let entries =
-                    entries.inspect_err(|error| tracing::warn!(%error, "a challenge has no rehearsal"));
-                rehearsals.insert(challenge.name.clone(), entries.ok()?);
-            }
-            rehearsals.get(&challenge.name).cloned()
+        let lab = lab.clone();
+        let turn = Arc::clone(&self.rehearsal_turn);
+        let spec = Spec { schedule: Schedule::Recorded { choices: Vec::new() }, ..challenge.game_spec() };
+        let rehearse = async move {
+            let _turn = turn.lock().await;
+            let entries = lab.run_headless(spec, |_| ()).await.map_err(|error| error.to_string());
+            entries.inspect_err(|error| tracing::warn!(%error, "a challenge has no rehearsal"))
         };
-        tokio::time::timeout(REHEARSAL_MAX, rehearse).await.ok().flatten().unwrap_or_default()
+        let work = async { timeout(REHEARSAL_MAX, rehearse).await.map_err(|elapsed| elapsed.to_string())? };
+        // A rehearsal that nobody waits for would only delay those of other challenges.
+        let rehearsal = self.rehearsals.join_or_start(challenge.name.clone(), IfAbandoned::Cancel, work);
+        rehearsal.await.unwrap_or_default()
     }
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use app::learn::lesson::plan::{COMPARISON, RECORDINGS};
 use futures::future::join_all;
+use model::journal::event::{Entry, Event};
 use model::shop::comparison::Comparison;
 use model::shop::scenes::SceneSpec;
 use model::spec::catalog::Catalog;
@@ -37,6 +38,18 @@ async fn learners_share_one_recording() {
     // Two recordings would differ in their random products, or in the order of their steps.
     assert!(responses.iter().all(|response| response.body == responses[0].body));
     assert_eq!(server.get(&format!("{RECORDINGS}/nothing")).await.status, 404);
+}
+
+#[tokio::test]
+async fn players_of_a_challenge_share_one_rehearsal() {
+    let server = Server::start().await;
+    let catalog: Catalog = server.get("/api/v1/catalog").await.json();
+    let path = format!("/rehearsals/{}", catalog.challenges[0].name);
+    let responses = join_all((0..8).map(|_| server.get(&path))).await;
+    let entries: Vec<Entry> = responses[0].json();
+    assert!(matches!(entries.last().map(|entry| &entry.event), Some(Event::Verdict(_))), "{entries:?}");
+    // Two runs would differ in their times.
+    assert!(responses.iter().all(|response| response.body == responses[0].body));
 }
 
 /// The server refuses a recording that does not end as its plan says, so this also tests those endings.
