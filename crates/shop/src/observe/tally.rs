@@ -101,41 +101,20 @@ impl Tally {
         let question = plan.asks();
         let counters = status.sample.counters;
         let gauges = &status.sample.gauges;
-        let start = self.samples.first().map_or(0, |(at, _)| *at);
-        let now = self.samples.last().map_or(0, |(at, _)| *at);
-        let window = window.start.min(now)..window.end.min(now);
-        let read = |source, time: &Range<u64>| self.read(source, time, plan.traffic.consumers);
-        // A count is taken at the very end, when the audit has caught up.
-        let whole = |source| {
-            read(source, &if matches!(source, Source::Count(_)) { start..now } else { window.clone() })
-        };
-        let noise = |source| match source {
-            Source::Count(_) => whole(source).map_or(0.0, f64::sqrt),
-            _ => standard_error(&Vec::from_iter(
-                self.slices(&window).iter().filter_map(|slice| read(source, slice)),
-            )),
-        };
-        let point = |step| {
-            let end = start + step * CURVE_STEP_MS * 1_000;
-            match question.measure.source {
-                Source::WastedAttempts => {
-                    Some(within(&self.conflicts_at, &(end - CURVE_STEP_MS * 1_000..end)))
-                }
-                source => read(source, &(end.saturating_sub(POINT_US).max(start)..end)),
-            }
-        };
+        let consumers = plan.traffic.consumers;
+        let elapsed = self.elapsed();
+        let window = window.start.min(elapsed.end)..window.end.min(elapsed.end);
+        let whole = |source| self.read_whole(source, &window, consumers);
         let mut anomalies = status.open_damage();
         anomalies.lost_events = status.orders_missing_events;
         Measurement {
             value,
             result: whole(question.measure.source).map(rounded),
-            noise: rounded(noise(question.measure.source)),
+            noise: rounded(self.noise(question.measure.source, &window, consumers)),
             cost: whole(question.cost.source).map(rounded),
             wrong_rows: anomalies.total(),
             anomalies,
-            curve: (1..=(window.end.max(start) - start) / (CURVE_STEP_MS * 1_000))
-                .map(|step| point(step).map(rounded))
-                .collect(),
+            curve: self.curve(question.measure.source, window.end, consumers),
             counters,
             waiting: gauges.outbox_depth + gauges.consumer_lag,
             handling_p95_ms: self.handling_ms(&window, 95).map(rounded),
@@ -147,6 +126,44 @@ impl Tally {
             p95_ms: percentile(self.response_times.clone(), 95).unwrap_or(0.0) as u64,
             checks_at_once: self.checks_at_once(),
         }
+    }
+
+    /// The time from the first sample to the latest one.
+    fn elapsed(&self) -> Range<u64> {
+        let start = self.samples.first().map_or(0, |(at, _)| *at);
+        let now = self.samples.last().map_or(0, |(at, _)| *at);
+        start..now
+    }
+
+    /// A number over the measured time. A count is taken at the very end instead, when the audit has caught up.
+    fn read_whole(&self, source: Source, window: &Range<u64>, consumers: u64) -> Option<f64> {
+        if matches!(source, Source::Count(_)) {
+            return self.read(source, &self.elapsed(), consumers);
+        }
+        self.read(source, window, consumers)
+    }
+
+    /// The standard error of a number over the measured time. That of a count of random events is its square root.
+    fn noise(&self, source: Source, window: &Range<u64>, consumers: u64) -> f64 {
+        if matches!(source, Source::Count(_)) {
+            return self.read_whole(source, window, consumers).map_or(0.0, f64::sqrt);
+        }
+        let slices = self.slices(window);
+        let values: Vec<f64> =
+            slices.iter().filter_map(|slice| self.read(source, slice, consumers)).collect();
+        standard_error(&values)
+    }
+
+    /// A number at regular times, from the first sample to `end_us`.
+    fn curve(&self, source: Source, end_us: u64, consumers: u64) -> Vec<Option<f64>> {
+        const STEP_US: u64 = CURVE_STEP_MS * 1_000;
+        let start = self.elapsed().start;
+        let point = |at: u64| match source {
+            Source::WastedAttempts => Some(within(&self.conflicts_at, &(at - STEP_US..at))),
+            _ => self.read(source, &(at.saturating_sub(POINT_US).max(start)..at), consumers),
+        };
+        let steps = end_us.saturating_sub(start) / STEP_US;
+        (1..=steps).map(|step| point(start + step * STEP_US).map(rounded)).collect()
     }
 
     pub(crate) fn mean_lateness(&self) -> Duration {
