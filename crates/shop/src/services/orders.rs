@@ -169,7 +169,8 @@ impl OrderService {
         idempotency_key::stored_response(order).await.unwrap_or(Err(refusal))
     }
 
-    /// Makes one attempt. The stock's protection reads the stock in its own way, and then calls [`commit_order`].
+    /// Makes one attempt. The stock's protection reads the stock in its own way, and then calls [`commit_order`]
+    /// or, if it has begun the transaction itself, [`finish_order`].
     async fn attempt(&self, order: &mut Placement<'_>) -> Attempt {
         let halt = match protections::buy(order, &self.locks).await {
             Ok(outcome) => return outcome,

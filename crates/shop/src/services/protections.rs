@@ -1,4 +1,7 @@
-//! Lists the shop's protections, one in each file. Partitioning by key is the broker's own.
+//! Lists the shop's protections, one in each file.
+//!
+//! Partitioning by key has no file, because the broker does it. All events of an order have the order as their key, so
+//! they go to one partition, and one consumer gets them in turn.
 
 mod atomic_update;
 pub(super) mod buffer;

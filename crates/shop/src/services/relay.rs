@@ -42,14 +42,15 @@ impl Relay {
         let size = self.pace.batch_size();
         let began = Instant::now();
 
-        // Read the oldest unsent rows.
+        // Select the oldest rows whose `state` says that they are unsent. No row is locked, because there is one relay.
         self.points.before_query();
         let rows = ctx.unsent(size).await?;
         let events: Vec<Message> = rows.iter().map(event_of).collect();
 
         let confirmed = self.publish(ctx, &events).await?;
 
-        // Mark the confirmed rows as sent, with one statement.
+        // Set the `state` of the confirmed rows to sent. The loop only collects their ids, and `mark_together` sends
+        // one UPDATE for all of them.
         if self.points.before_mark(ctx, &confirmed).await? == Fate::Interrupted {
             return Ok(());
         }

@@ -31,10 +31,10 @@ const NEXT_VERSION: &str = "1 + coalesce((select case when v.version > v.previou
 /// The statement keeps the event if all three conditions hold:
 ///
 /// 1. Its version is higher than the one that the view needs next.
-/// 2. An earlier version can still come. `handled` is the order's highest acknowledged version. If none of the order's
-///    events waits in the buffer, that version was applied and will not come again, even if late events have since
-///    erased it from the view. The version after it is then not early.
-/// 3. The buffer has room.
+/// 2. An earlier version can still come. Suppose that "paid" was applied and acknowledged, so `handled` is 2, and that
+///    late copies of "placed" have since set the view back to 1. "Shipped" must not wait, because "paid" will not come
+///    again. It does wait if another event of the order is in the buffer, since that one was acknowledged too.
+/// 3. The buffer has room. Once it is full, an early event takes effect at once.
 pub(crate) async fn keep_if_early(
     ctx: &mut ActorContext,
     order: u64,

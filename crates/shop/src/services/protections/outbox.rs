@@ -23,7 +23,8 @@ impl Outbox {
         Self { written: Notify::new(), progress: shared.progress.clone(), clock: shared.clock }
     }
 
-    /// Inserts an event into the outbox, in the order's open transaction.
+    /// Inserts an event into the outbox, in the order's open transaction. The row has the event's id, key, version and
+    /// status, and a `state` that says that it is unsent.
     pub(crate) async fn write(
         &self,
         ctx: &mut ActorContext,

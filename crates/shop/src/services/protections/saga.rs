@@ -1,7 +1,9 @@
-//! The saga: the consumer of "cancelled" returns the order's unit in a transaction of its own, the compensation.
+//! The saga: the consumer of "cancelled" returns the order's unit. This compensation commits with the event's other effects,
+//! long after the transaction that took the unit.
 //!
 //! A compensation writes the stock, so it takes the same mutex, queue or lease as an order. An atomic `amount + 1` is not
 //! enough: an order that had read the row earlier would then write its own amount, and the returned unit would be lost.
+//! Where the stock has no safe protection, the compensation keeps the product's orders out instead.
 //!
 //! The consumer calls [`Saga::prepare`] before its transaction, [`Undo::return_unit`] inside it, and [`Saga::finish`]
 //! after it.
