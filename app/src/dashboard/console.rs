@@ -103,8 +103,9 @@ fn keep_address(shop: Shop, compare: Compare) {
         let flags = flags.into_iter().filter(|(_, is_on)| *is_on).map(|(key, _)| (key.into(), "1".into()));
         let mut setup = shop.status.setup.get();
         // The tour's switches and traffic are not the user's.
-        if let Some(tour) = shop.tour.current().filter(|_| shop.tour.is_running.get()) {
-            (setup.protections, setup.traffic) = (tour.protections, tour.traffic);
+        if let Some(tour) = shop.tour.current() {
+            setup.protections = tour.protections;
+            setup.traffic = tour.traffic;
         }
         named.into_iter().chain(setup.pairs()).chain(flags).chain(compare.pairs()).collect()
     };

@@ -51,9 +51,11 @@ pub struct Shop {
 
 impl Shop {
     pub fn new(request: &PageRequest) -> Self {
-        let (connection, status) = (ShopConnection::new(request), LiveStatus::new(request));
-        let (measurements, results, tour) =
-            (Measurements::new(request.setup.protections), Results::default(), TourProgress::default());
+        let connection = ShopConnection::new(request);
+        let status = LiveStatus::new(request);
+        let measurements = Measurements::new(request.setup.protections);
+        let results = Results::default();
+        let tour = TourProgress::default();
         Self {
             connection,
             status,
@@ -81,7 +83,8 @@ impl Shop {
     /// Returns to the phase before a start that has failed, and shows the reason.
     pub fn cancel_start(self, before: Phase, reason: String) {
         if matches!(before, Phase::Gone(_)) {
-            return self.connection.end(reason);
+            self.connection.end(reason);
+            return;
         }
         self.connection.phase.set(before);
         self.connection.report_problem(reason);
@@ -95,9 +98,7 @@ impl Shop {
                 self.apply_snapshot(&status, samples, events, *details);
             }
             Frame::Sample { status, details } => self.apply_sample(&status, *details),
-            Frame::Event(notice) => {
-                self.measurements.add_notice(notice, self.tour.is_running.get_untracked())
-            }
+            Frame::Event(notice) => self.measurements.add_notice(notice, untrack(|| self.tour.is_running())),
             Frame::Stopped { reason } => self.connection.end(reason),
         }
     }
@@ -123,7 +124,8 @@ impl Shop {
         self.status.clock_ms.set(0);
         self.playlist.restart(&details.results, status);
         self.status.apply(status);
-        self.flow.restart(&status.sample, self.measurements.add_sample(status, lanes));
+        let surroundings = self.measurements.add_sample(status, lanes);
+        self.flow.restart(&status.sample, surroundings);
         self.connection.go_live();
         self.measurements.add_details(details.audit, details.broker);
         for result in details.results {
@@ -139,11 +141,13 @@ impl Shop {
         self.status.tickets_left.change(details.tickets_left);
         self.results.race.change(details.race);
         self.status.apply(status);
-        self.flow.add_moment(status.sample.at_ms, self.measurements.add_sample(status, lanes));
+        let surroundings = self.measurements.add_sample(status, lanes);
+        self.flow.add_moment(status.sample.at_ms, surroundings);
         self.measurements.add_details(details.audit, details.broker);
         for result in &details.results {
             self.results.record(result.clone());
         }
+        // A scene's page has a player of its own.
         if !self.connection.is_for_scenes {
             self.playlist.advance(&details.results);
         }

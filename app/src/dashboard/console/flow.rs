@@ -73,7 +73,7 @@ pub fn follow(connection: ShopConnection, playlist: Playlist, Followed { order, 
     spawn_local(async move {
         match traces(&id, order).await {
             _ if !untrack(|| playlist.shows_flow()) => return,
-            Ok(traces) => playlist.follow(traces, protections),
+            Ok(traces) => playlist.follow(order, traces, protections),
             Err(failure) if failure.is_missing() => {
                 return connection.report_problem(sentences::NO_STEPS.to_owned());
             }

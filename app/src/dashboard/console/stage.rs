@@ -42,7 +42,7 @@ pub fn diagram(shop: Shop, control: RaceControl) -> AnyView {
     });
     let lacks_traffic = move || {
         let traffic = shop.status.setup.with(|setup| setup.traffic);
-        traffic.random_faults && traffic.orders_per_s == 0 && !shop.tour.is_running.get()
+        traffic.random_faults && traffic.orders_per_s == 0 && !shop.tour.is_running()
     };
     let start_traffic = move || {
         Button::new(testids::TRAFFIC_START, "Start the traffic")
@@ -122,7 +122,7 @@ fn tools(shop: Shop) -> AnyView {
         }
     };
     view! {
-        {Button::new(testids::REPLAY, "Replay").class(TOOL).on_press(move || playlist.replay())}
+        {Button::new(testids::REPLAY, "Replay").class(TOOL).on_press(move || playlist.play_again())}
         {Button::new(testids::STEPS, sentences::STEPS).class(TOOL).enabled(flag(move || order.get().is_some())).on_press(show_steps)}
     }
     .into_any()

@@ -47,21 +47,21 @@ pub fn prepare(shop: Shop, address_has_settings: bool) {
 
 /// Renders the tour's button.
 pub fn button(shop: Shop) -> AnyView {
-    let label = text(move || if shop.tour.is_running.get() { "End tour" } else { sentences::TOUR });
+    let label = text(move || if shop.tour.is_running() { "End tour" } else { sentences::TOUR });
     let button = Button::changing(testids::TOUR, label)
         .class("button quiet-button")
         .enabled(shop.connection.control_flag());
     let progress = move || {
-        let played = shop.tour.played.get();
-        let scene = TOUR.get(played).filter(|_| shop.tour.is_running.get())?;
+        let played = shop.tour.current()?.scenes_played;
+        let scene = TOUR.get(played)?;
         Some(
             view! { <span class="dash-tour-progress" data-testid="tour-progress"><b>{scenes::position(played + 1, TOUR.len())}</b>" "{scene.title}</span> },
         )
     };
     view! {
         {piece(progress)}
-        <span class="dash-tour" class:is-running=flag(move || shop.tour.is_running.get()) title=TOUR_HELP>
-            {button.on_press(move || if shop.tour.is_running.get_untracked() { shop.commands.end_tour() } else { runner::start(shop) })}
+        <span class="dash-tour" class:is-running=flag(move || shop.tour.is_running()) title=TOUR_HELP>
+            {button.on_press(move || if untrack(|| shop.tour.is_running()) { shop.commands.end_tour() } else { runner::start(shop) })}
         </span>
     }
     .into_any()
@@ -78,7 +78,7 @@ pub fn ending(status: LiveStatus, tour: TourProgress) -> AnyView {
             </div>
         }
     };
-    piece_when(move || tour.played.get() == TOUR.len(), banner).into_any()
+    piece_when(move || tour.is_completed(), banner).into_any()
 }
 
 fn end_on_any_press(commands: Commands) {

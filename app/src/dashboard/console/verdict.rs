@@ -41,7 +41,7 @@ pub fn of_scene(results: Results, playlist: Playlist) -> Option<VerdictCaption> 
 pub fn stage_button(shop: Shop) -> AnyView {
     let offers_faults = move || {
         let is_idle =
-            !shop.playlist.shows_trigger() && !shop.tour.is_running.get() && !shop.layout.wants_sale.get();
+            !shop.playlist.shows_trigger() && !shop.tour.is_running() && !shop.layout.wants_sale.get();
         is_idle && !shop.status.has_random_faults()
     };
     view! {

@@ -26,7 +26,14 @@ pub fn start(shop: Shop) {
     for target in shop.status.down.with_untracked(|down| down.cut.clone()) {
         shop.commands.act(Action::Restore { target });
     }
-    shop.commands.begin_tour(Tour { number, protections, traffic, last_action, has_cut_broker: false });
+    shop.commands.begin_tour(Tour {
+        number,
+        protections,
+        traffic,
+        last_action,
+        has_cut_broker: false,
+        scenes_played: 0,
+    });
     let undo = shop.connection.id.get_untracked().map(|id| (id, protections));
     storage::set(storage::TOUR, &serde_json::to_string(&undo).unwrap_or_default());
     storage::set(storage::TOUR_TRAFFIC, &serde_json::to_string(&traffic).unwrap_or_default());
@@ -133,7 +140,7 @@ async fn wait_in_tour(shop: Shop, number: u64, is_met: impl Fn() -> bool) -> boo
         {
             shop.commands.end_tour();
         }
-        if shop.tour.current().is_none_or(|tour| tour.number != number) {
+        if untrack(|| shop.tour.current()).is_none_or(|tour| tour.number != number) {
             return false;
         }
         if !untrack(|| shop.playlist.player.is_paused()) {
