@@ -16,6 +16,7 @@ use crate::platform::reactive::Live;
 
 /// The most commands that wait for their turn.
 const QUEUED_MAX: usize = 32;
+const QUEUE_IS_FULL: &str = "Too many presses are waiting for the server. Try again in a moment.";
 const SETTLE_LOOK_EVERY_MS: u32 = 100;
 /// The queue goes on after this many looks, even if a trigger has not settled.
 const SETTLE_LOOKS_MAX: u32 = 30;
@@ -91,7 +92,8 @@ impl Commands {
 
     /// Moves one switch to its position in `all`.
     pub fn switch(self, protection: Protection, all: Protections) {
-        self.set_protections(ProtectionsPatch::of(protection, all.value(protection)).unwrap_or_default());
+        let position = all.value(protection);
+        self.set_protections(ProtectionsPatch::of(protection, position).unwrap_or_default());
     }
 
     /// Queues a change of any settings.
@@ -133,36 +135,51 @@ impl Commands {
         setup
     }
 
-    /// A switch is in force only when its call returns, so a trigger that is pressed right after it has to wait.
+    /// Takes a command of the user.
+    ///
+    /// Commands are queued because a switch is in force only when its call returns. A trigger that is pressed right
+    /// after the switch has to wait for that.
     fn submit(self, command: Command) {
         if !untrack(|| self.connection.can_control()) {
             return;
         }
         self.end_tour();
         self.clear_screen();
-        // Do not queue this: a queued switch may be waiting for the very outage that it ends.
-        let is_cut = |link| self.status.down.with_untracked(|down| down.cut.contains(link));
-        if matches!(&command, Command::Act(Action::Restore { target }) if is_cut(target)) {
-            return spawn_local(self.send(command));
+        if self.ends_outage(&command) {
+            // This command skips the queue, because a queued switch may be waiting for the outage to end.
+            spawn_local(self.send(command));
+        } else {
+            self.enqueue(command);
         }
-        self.enqueue(command);
+    }
+
+    fn ends_outage(self, command: &Command) -> bool {
+        let Command::Act(Action::Restore { target }) = command else {
+            return false;
+        };
+        self.status.down.with_untracked(|down| down.cut.contains(target))
     }
 
     /// Sends a command after those that are queued.
     pub fn enqueue(self, command: Command) {
         let queued = self.queue.with_value(|queue| queue.len());
         if queued >= QUEUED_MAX {
-            return self.connection.report_problem(
-                "Too many presses are waiting for the server. Try again in a moment.".to_owned(),
-            );
+            self.connection.report_problem(QUEUE_IS_FULL.to_owned());
+            return;
         }
         self.queue.update_value(|queue| queue.push_back(command));
         if queued == 0 {
-            spawn_local(async move {
-                while let Some(command) = self.queue.with_value(|queue| queue.front().cloned()) {
-                    self.send(command).await;
-                    self.queue.update_value(|queue| drop(queue.pop_front()));
-                }
+            spawn_local(self.send_queued());
+        }
+    }
+
+    /// Sends commands until the queue is empty. A command stays in the queue while it is sent, so that `enqueue` starts
+    /// no second task, and `expected_setup` still counts the command.
+    async fn send_queued(self) {
+        while let Some(command) = self.queue.with_value(|queue| queue.front().cloned()) {
+            self.send(command).await;
+            self.queue.update_value(|queue| {
+                queue.pop_front();
             });
         }
     }
@@ -196,13 +213,16 @@ impl Commands {
 
     async fn send(self, command: Command) {
         let Some(id) = self.connection.id.get_untracked() else { return };
-        let outcome = match &command {
+        let response = match &command {
             Command::Patch(patch) => shops::patch(&id, patch).await,
             Command::Act(action) => shops::act(&id, action).await,
             Command::Settle { after } => return self.settle(*after).await,
         };
-        match outcome {
-            _ if self.connection.id.get_untracked() != Some(id) => {}
+        // The page may have switched to another shop during the call.
+        if self.connection.id.get_untracked() != Some(id) {
+            return;
+        }
+        match response {
             Ok(status) => self.status.apply(&status),
             Err(failure) => {
                 self.connection.report_failure(failure);

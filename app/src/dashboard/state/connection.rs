@@ -39,7 +39,7 @@ impl Phase {
 pub struct ShopConnection {
     pub phase: ReadOnly<Phase>,
     pub id: ReadOnly<Option<String>>,
-    started: StoredValue<Option<String>>,
+    started_shop: StoredValue<Option<String>>,
     /// The shop that the address names, if it names one.
     pub named_shop: ReadOnly<Option<String>>,
     generation: StoredValue<u64>,
@@ -57,10 +57,11 @@ pub struct ShopConnection {
 
 impl ShopConnection {
     pub(super) fn new(request: &PageRequest) -> Self {
+        let problem = if request.faults.is_empty() { None } else { Some(request.faults.join(" ")) };
         Self {
             phase: ReadOnly::new(Phase::Starting),
             id: ReadOnly::default(),
-            started: StoredValue::default(),
+            started_shop: StoredValue::default(),
             named_shop: ReadOnly::new(request.shop.clone()),
             generation: StoredValue::default(),
             is_owner: ReadOnly::new(true),
@@ -68,7 +69,7 @@ impl ShopConnection {
             has_teacher: ReadOnly::default(),
             is_for_scenes: request.scene.is_some(),
             is_customer: address::initial_value(BUY_KEY).is_some(),
-            problem: ReadOnly::new((!request.faults.is_empty()).then(|| request.faults.join(" "))),
+            problem: ReadOnly::new(problem),
         }
     }
 
@@ -100,11 +101,11 @@ impl ShopConnection {
 
     /// The shop that this tab has started. Only that one takes the settings of an address.
     pub fn started(self) -> Option<String> {
-        self.started.get_value()
+        self.started_shop.get_value()
     }
 
     pub fn remember_started(self, id: Option<String>) {
-        self.started.set_value(id);
+        self.started_shop.set_value(id);
     }
 
     /// Rises when the page switches to another shop. Tasks of an earlier generation then end.
@@ -116,7 +117,7 @@ impl ShopConnection {
         self.named_shop.set(None);
     }
 
-    /// Notes that the teacher has a shop. Its owner is the teacher, and so has none.
+    /// Notes that the teacher has a shop. A browser that owns that shop is the teacher's own, and not a guest's.
     pub fn meet_teacher(self, is_owner: bool) {
         self.has_teacher.set(!is_owner);
     }
@@ -169,12 +170,16 @@ impl ShopConnection {
         self.problem.set(Some(problem));
     }
 
-    /// Shows why a call has failed. Once the shop has gone, its own banner says all.
+    /// Shows why a call has failed, unless the shop has gone. The banner about that already explains the failure.
     pub fn report_failure(self, failure: Failure) {
-        match self.phase.get_untracked() {
-            Phase::Gone(_) => {}
-            _ if failure.is_missing() || failure.status == 0 => self.report_problem(NOT_SENT.to_owned()),
-            _ => self.report_problem(failure.detail),
+        if matches!(self.phase.get_untracked(), Phase::Gone(_)) {
+            return;
+        }
+        let has_no_response = failure.status == 0;
+        if failure.is_missing() || has_no_response {
+            self.report_problem(NOT_SENT.to_owned());
+        } else {
+            self.report_problem(failure.detail);
         }
     }
 

@@ -19,7 +19,7 @@ impl Damage {
         Self { open, harmless: status.harmless, repaired: status.repaired }
     }
 
-    /// Reduces a summary to the open anomalies, so that its two parts add up to them.
+    /// Reduces a summary to the open anomalies, so that its `earlier` and `new` counts add up to them.
     pub fn open_part_of(&self, mut audit: AuditSummary) -> AuditSummary {
         for &kind in AnomalyKind::ALL {
             let open = self.open.of(kind);
@@ -28,8 +28,8 @@ impl Damage {
                 // Pruning and restocking close the oldest anomalies first.
                 _ => audit.earlier.of(kind).saturating_sub(self.harmless.of(kind)),
             };
-            (*audit.earlier.of_mut(kind), *audit.new.of_mut(kind)) =
-                (earlier.min(open), open.saturating_sub(earlier));
+            *audit.earlier.of_mut(kind) = earlier.min(open);
+            *audit.new.of_mut(kind) = open.saturating_sub(earlier);
         }
         let is_closed = |kind: AnomalyKind| self.harmless.of(kind) > 0 && self.open.of(kind) == 0;
         audit.findings.retain(|finding| !finding.is_harmless && !is_closed(finding.kind));

@@ -35,7 +35,7 @@ pub enum Series {
 #[derive(Debug, Clone)]
 struct Point {
     sample: Sample,
-    base: Counters,
+    base_counters: Counters,
     base_anomalies: Anomalies,
     base_ms: u64,
     /// The outbox's greatest depth since its backlog began.
@@ -46,14 +46,20 @@ impl Point {
     fn value(&self, series: Series) -> f64 {
         let rise = match series {
             Series::Level(read) => return read(&self.sample),
-            Series::Rate(read) => read(&self.sample.counters).saturating_sub(read(&self.base)),
+            Series::Rate(read) => read(&self.sample.counters).saturating_sub(read(&self.base_counters)),
             Series::Damage(kinds) => {
-                let (now, before) = (&self.sample.anomalies, &self.base_anomalies);
+                let now = &self.sample.anomalies;
+                let before = &self.base_anomalies;
                 kinds.iter().map(|kind| now.of(*kind).saturating_sub(before.of(*kind))).sum()
             }
         };
-        rise as f64 * 1e3 / (self.sample.at_ms - self.base_ms).max(RATE_MS) as f64
+        per_second(rise, self.sample.at_ms - self.base_ms)
     }
+}
+
+/// A shorter time counts as [`RATE_MS`], so that a shop's first few orders do not look like a high rate.
+fn per_second(rise: u64, elapsed_ms: u64) -> f64 {
+    rise as f64 * 1e3 / elapsed_ms.max(RATE_MS) as f64
 }
 
 /// Samples, oldest first.
@@ -63,18 +69,20 @@ pub struct History(VecDeque<Point>);
 impl History {
     /// Adds a sample, unless it is older than the newest.
     pub fn push(&mut self, sample: Sample) {
-        let now = sample.at_ms;
-        if self.0.back().is_some_and(|last| last.sample.at_ms > now) {
+        let now_ms = sample.at_ms;
+        if self.0.back().is_some_and(|last| last.sample.at_ms > now_ms) {
             return;
         }
-        let base = self.at(now.saturating_sub(RATE_MS)).or(self.0.front().map(|point| &point.sample));
-        let base = base.unwrap_or(&sample);
-        let (base, base_anomalies, base_ms) = (base.counters, base.anomalies, base.at_ms);
-        let (depth, peak) = (sample.gauges.outbox_depth, self.outbox_peak());
-        let has_drained = !has_backlog(&sample) && depth * DRAINED_BELOW_ONE_IN <= peak;
-        let outbox_peak = if has_drained { depth } else { depth.max(peak) };
-        self.0.push_back(Point { sample, base, base_anomalies, base_ms, outbox_peak });
-        let is_old = |point: &Point| point.sample.at_ms + KEPT_MS + RATE_MS < now;
+        let base = self.at_or_oldest(now_ms.saturating_sub(RATE_MS)).unwrap_or(&sample);
+        let point = Point {
+            base_counters: base.counters,
+            base_anomalies: base.anomalies,
+            base_ms: base.at_ms,
+            outbox_peak: self.outbox_peak_with(&sample),
+            sample,
+        };
+        self.0.push_back(point);
+        let is_old = |point: &Point| point.sample.at_ms + KEPT_MS + RATE_MS < now_ms;
         while self.0.len() > SAMPLES_MAX || self.0.front().is_some_and(is_old) {
             self.0.pop_front();
         }
@@ -85,13 +93,28 @@ impl History {
         self.0.back().map_or(0, |point| point.outbox_peak)
     }
 
+    /// The outbox's peak once this sample is added.
+    fn outbox_peak_with(&self, sample: &Sample) -> u64 {
+        let depth = sample.gauges.outbox_depth;
+        let peak = self.outbox_peak();
+        let has_drained = !has_backlog(sample) && depth * DRAINED_BELOW_ONE_IN <= peak;
+        if has_drained { depth } else { depth.max(peak) }
+    }
+
     fn point_at(&self, ms: u64) -> Option<&Point> {
-        self.0.get(self.0.partition_point(|point| point.sample.at_ms <= ms).checked_sub(1)?)
+        let first_later = self.0.partition_point(|point| point.sample.at_ms <= ms);
+        self.0.get(first_later.checked_sub(1)?)
     }
 
     /// The newest sample at or before a moment.
     pub fn at(&self, ms: u64) -> Option<&Sample> {
         self.point_at(ms).map(|point| &point.sample)
+    }
+
+    /// The sample at a moment, or the oldest one if the history does not reach back so far.
+    fn at_or_oldest(&self, ms: u64) -> Option<&Sample> {
+        let point = self.point_at(ms).or(self.0.front())?;
+        Some(&point.sample)
     }
 
     /// A series' value at a moment; 0 before the first sample.
@@ -101,40 +124,42 @@ impl History {
 
     /// The times and values from one moment to another, both included.
     pub fn between(&self, series: Series, from_ms: u64, to_ms: u64) -> impl Iterator<Item = (u64, f64)> {
-        let points = self.0.range(self.0.partition_point(|point| point.sample.at_ms < from_ms)..);
-        points
+        let first = self.0.partition_point(|point| point.sample.at_ms < from_ms);
+        self.0
+            .range(first..)
+            .take_while(move |point| point.sample.at_ms <= to_ms)
             .map(move |point| (point.sample.at_ms, point.value(series)))
-            .take_while(move |(at, _)| *at <= to_ms)
     }
 
     /// A counter's mean increase per second over the time before a moment.
     pub fn mean_rate(&self, read: fn(&Counters) -> u64, now_ms: u64, over_ms: u64) -> f64 {
-        let before = self.at(now_ms.saturating_sub(over_ms)).or(self.0.front().map(|point| &point.sample));
-        let Some((now, before)) = self.at(now_ms).zip(before) else { return 0.0 };
+        let Some(now) = self.at(now_ms) else { return 0.0 };
+        let Some(before) = self.at_or_oldest(now_ms.saturating_sub(over_ms)) else { return 0.0 };
         let rise = read(&now.counters).saturating_sub(read(&before.counters));
-        rise as f64 * 1e3 / now.at_ms.saturating_sub(before.at_ms).max(RATE_MS) as f64
+        per_second(rise, now.at_ms.saturating_sub(before.at_ms))
     }
 
     /// Whether the outbox has a backlog that is shrinking.
     pub fn is_draining(&self, now_ms: u64) -> bool {
-        let samples = self.at(now_ms).zip(self.at(now_ms.saturating_sub(BACKLOG_MS / 2)));
-        samples.is_some_and(|(now, before)| {
-            has_backlog(now) && now.gauges.outbox_depth < before.gauges.outbox_depth
-        })
+        let Some(now) = self.at(now_ms) else { return false };
+        let Some(before) = self.at(now_ms.saturating_sub(BACKLOG_MS / 2)) else { return false };
+        has_backlog(now) && now.gauges.outbox_depth < before.gauges.outbox_depth
     }
 
     /// Whether the outbox grew in each of the last three seconds although the relay was publishing.
     pub fn is_relay_outrun(&self, now_ms: u64) -> bool {
         let ago = |seconds: u64| self.at(now_ms.checked_sub(seconds * 1_000)?);
-        // A healthy outbox holds the rows of the last moment, and their number varies.
-        let is_behind = ago(0).is_some_and(has_backlog);
-        is_behind
-            && (0..3).all(|seconds| {
-                ago(seconds).zip(ago(seconds + 1)).is_some_and(|(after, before)| {
-                    after.gauges.outbox_depth > before.gauges.outbox_depth
-                        && after.counters.published > before.counters.published
-                })
-            })
+        // Growth alone proves nothing: a healthy outbox holds the rows of the last moment, and their number varies.
+        if !ago(0).is_some_and(has_backlog) {
+            return false;
+        }
+        (0..3).all(|seconds| {
+            let Some(after) = ago(seconds) else { return false };
+            let Some(before) = ago(seconds + 1) else { return false };
+            let has_grown = after.gauges.outbox_depth > before.gauges.outbox_depth;
+            let has_published = after.counters.published > before.counters.published;
+            has_grown && has_published
+        })
     }
 }
 
@@ -175,15 +200,16 @@ mod tests {
     #[test]
     fn history_keeps_a_minute() {
         let history = history(3_600, |_| ());
-        assert!(history.at(3_540_000).is_some() && history.at(3_530_000).is_none());
+        assert!(history.at(3_540_000).is_some());
+        assert!(history.at(3_530_000).is_none());
     }
 
     #[test]
     fn outage_is_not_a_slow_relay() {
         let filling = |published_per_s: u64| {
             history(5, |sample| {
-                (sample.gauges.outbox_depth, sample.gauges.outbox_oldest_ms) =
-                    (sample.at_ms / 10, sample.at_ms);
+                sample.gauges.outbox_depth = sample.at_ms / 10;
+                sample.gauges.outbox_oldest_ms = sample.at_ms;
                 sample.counters.published = sample.at_ms * published_per_s / 1_000;
             })
         };

@@ -27,6 +27,7 @@ pub struct Measurements {
     pub audit: ReadOnly<AuditSummary>,
     /// The next announcement for screen readers.
     pub announcement: ReadOnly<String>,
+    /// No anomaly is announced before this time. It is 0 from a trigger until that trigger's first outcome.
     announce_from_ms: StoredValue<u64>,
     pub is_frozen: ReadOnly<bool>,
 }
@@ -56,7 +57,10 @@ impl Measurements {
     /// A memo that changes once in each period, and when the numbers freeze or catch up. Drawing every curve for every
     /// sample would take most of a slow browser's time.
     pub fn every(self, period_ms: u64) -> Memo<(u64, bool)> {
-        Memo::new(move |_| (self.sample.with(|sample| sample.at_ms / period_ms), self.is_frozen.get()))
+        Memo::new(move |_| {
+            let period = self.sample.with(|sample| sample.at_ms / period_ms);
+            (period, self.is_frozen.get())
+        })
     }
 
     /// A series' value at the moment on the screen.
@@ -68,6 +72,7 @@ impl Measurements {
     pub fn freeze(self, is_frozen: bool) {
         if self.is_frozen.get_untracked() != is_frozen {
             self.is_frozen.set(is_frozen);
+            // While the numbers are frozen, these two change without telling their views.
             self.notices.notify();
             self.audit.notify();
         }
@@ -80,9 +85,14 @@ impl Measurements {
 
     /// Replaces the history and the notices with those of a snapshot.
     pub(super) fn restart(self, samples: Vec<Sample>, events: Vec<Notice>) {
-        let (mut history, mut notices) = (History::default(), Notices::default());
-        samples.into_iter().for_each(|sample| history.push(sample));
-        events.into_iter().for_each(|notice| notices.push(notice));
+        let mut history = History::default();
+        for sample in samples {
+            history.push(sample);
+        }
+        let mut notices = Notices::default();
+        for notice in events {
+            notices.push(notice);
+        }
         self.history.set_value(history);
         self.notices.set(notices);
         self.freeze(false);
@@ -101,24 +111,33 @@ impl Measurements {
     }
 
     pub(super) fn add_details(self, audit: Option<AuditSummary>, broker: Option<BrokerState>) {
-        if let Some(broker) = broker.filter(|_| !self.is_frozen.get_untracked()) {
+        if self.is_frozen.get_untracked() {
+            // The feed sends the audit only when it changes, so it must be kept for the moment of unfreezing.
+            if let Some(audit) = audit {
+                self.audit.update_untracked(|kept| *kept = audit);
+            }
+            return;
+        }
+        if let Some(broker) = broker {
             self.broker.change(broker);
         }
-        match audit {
-            Some(audit) if self.is_frozen.get_untracked() => self.audit.update_untracked(|it| *it = audit),
-            Some(audit) => self.audit.change(audit),
-            None => {}
+        if let Some(audit) = audit {
+            self.audit.change(audit);
         }
     }
 
     pub(super) fn add_notice(self, notice: Notice, is_touring: bool) {
         if self.is_frozen.get_untracked() {
-            return self.notices.update_untracked(|notices| notices.push(notice));
+            self.notices.update_untracked(|notices| notices.push(notice));
+            return;
         }
         self.announce(&notice);
-        // The tour has one marker for all its triggers and switches.
-        let is_of_tour = is_touring && notice.kind != NoticeKind::Anomaly;
-        self.notices.update(|notices| if is_of_tour { notices.list(notice) } else { notices.push(notice) });
+        if is_touring && notice.kind != NoticeKind::Anomaly {
+            // The tour has one marker for all its triggers and switches.
+            self.notices.update(|notices| notices.push_without_marker(notice));
+        } else {
+            self.notices.update(|notices| notices.push(notice));
+        }
     }
 
     /// Announces every trigger and its first outcome, and otherwise an anomaly now and then.

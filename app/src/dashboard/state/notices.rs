@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use model::shop::{Notice, NoticeKind, Protection, RANDOM_CUT, RANDOM_RESTORE};
 
 use crate::dashboard::stage::sentences;
+use crate::ui::labels::capital;
 
 const ACTIVITY_MAX: usize = 40;
 const MARKERS_MAX: usize = 100;
@@ -21,19 +22,24 @@ pub struct Marker {
     pub at_ms: u64,
     pub kind: NoticeKind,
     pub label: String,
-    merged: u64,
+    /// The number of changes that this marker stands for.
+    changes: u64,
 }
 
 impl Marker {
-    /// Makes this marker stand for an older one too, if both are changes of about the same time.
-    fn absorb(&mut self, older: &Self) -> bool {
+    /// Whether both markers are changes of about the same time.
+    fn can_absorb(&self, older: &Self) -> bool {
         let are_changes = self.kind == NoticeKind::Switch && older.kind == NoticeKind::Switch;
-        let merges = are_changes && self.at_ms.abs_diff(older.at_ms) < MERGE_MS;
-        if merges && self.name != older.name {
-            self.merged += 1;
-            self.label = format!("{} changes", self.merged);
+        are_changes && self.at_ms.abs_diff(older.at_ms) < MERGE_MS
+    }
+
+    /// Makes this marker stand for an older one too.
+    fn absorb(&mut self, older: &Self) {
+        // A setting that moves several times, as under a dragged slider, is one change with the newest value.
+        if self.name != older.name {
+            self.changes += 1;
+            self.label = format!("{} changes", self.changes);
         }
-        merges
     }
 }
 
@@ -53,27 +59,25 @@ pub struct Notices {
 }
 
 impl Notices {
-    /// Adds a notice.
+    /// Adds a notice, with a marker if its kind has one.
     pub fn push(&mut self, notice: Notice) {
         self.mark(&notice);
-        self.list(notice);
+        self.push_without_marker(notice);
     }
 
     /// Marks the start of a tour.
     pub fn mark_tour(&mut self, at_ms: u64) {
-        self.markers.push_front(Marker {
+        self.add_marker(Marker {
             id: 0,
             name: String::new(),
             at_ms,
             kind: NoticeKind::Trigger,
             label: sentences::TOUR.to_owned(),
-            merged: 1,
+            changes: 1,
         });
-        self.markers.truncate(MARKERS_MAX);
     }
 
-    /// Adds a notice without a marker.
-    pub fn list(&mut self, notice: Notice) {
+    pub fn push_without_marker(&mut self, notice: Notice) {
         if notice.kind == NoticeKind::Switch {
             self.switched_ms.insert(notice.name.clone(), notice.at_ms);
         }
@@ -92,7 +96,11 @@ impl Notices {
     pub fn markers(&self, is_wanted: impl Fn(&Marker) -> bool) -> Vec<Marker> {
         let mut chosen = Vec::<Marker>::new();
         for marker in self.markers.iter().filter(|marker| is_wanted(marker)) {
-            if !chosen.last_mut().is_some_and(|newer| newer.absorb(marker)) {
+            if let Some(newer) = chosen.last_mut()
+                && newer.can_absorb(marker)
+            {
+                newer.absorb(marker);
+            } else {
                 chosen.push(marker.clone());
             }
         }
@@ -100,27 +108,37 @@ impl Notices {
     }
 
     fn mark(&mut self, notice: &Notice) {
-        let Notice { id, at_ms, kind, .. } = *notice;
-        if matches!(kind, NoticeKind::Trigger | NoticeKind::Switch) || is_random_outage(notice) {
-            let (name, label) = (notice.name.clone(), marker_text(notice));
-            self.markers.push_front(Marker { id, name, at_ms, kind, label, merged: 1 });
-            self.markers.truncate(MARKERS_MAX);
+        if matches!(notice.kind, NoticeKind::Trigger | NoticeKind::Switch) || is_random_outage(notice) {
+            self.add_marker(Marker {
+                id: notice.id,
+                name: notice.name.clone(),
+                at_ms: notice.at_ms,
+                kind: notice.kind,
+                label: marker_text(notice),
+                changes: 1,
+            });
         }
+    }
+
+    fn add_marker(&mut self, marker: Marker) {
+        self.markers.push_front(marker);
+        self.markers.truncate(MARKERS_MAX);
     }
 }
 
 /// The label of a marker on a curve.
 fn marker_text(notice: &Notice) -> String {
-    match notice.kind {
-        // "Stock protection on: row lock" becomes "Row lock", and "Poll: 200 ms" becomes "Poll 200 ms".
-        NoticeKind::Switch => match notice.text.split_once(": ") {
-            Some((_, lock)) if notice.name == Protection::Stock.name() => {
-                crate::ui::labels::capital(lock.to_owned())
-            }
-            _ => notice.text.replace(':', ""),
-        },
-        _ => crate::ui::labels::capital(notice.name.replace(['-', '_'], " ")),
+    if notice.kind != NoticeKind::Switch {
+        return capital(notice.name.replace(['-', '_'], " "));
     }
+    // "Stock protection on: row lock" becomes "Row lock".
+    if notice.name == Protection::Stock.name()
+        && let Some((_, lock)) = notice.text.split_once(": ")
+    {
+        return capital(lock.to_owned());
+    }
+    // "Poll: 200 ms" becomes "Poll 200 ms".
+    notice.text.replace(':', "")
 }
 
 #[cfg(test)]
@@ -134,8 +152,11 @@ mod tests {
     #[test]
     fn the_lists_have_their_limits() {
         let mut notices = Notices::default();
-        (1..1_000).for_each(|at_ms| notices.push(change(at_ms, "dedup", "Inbox off")));
-        assert_eq!((notices.activity.len(), notices.markers.len()), (ACTIVITY_MAX, MARKERS_MAX));
+        for at_ms in 1..1_000 {
+            notices.push(change(at_ms, "dedup", "Inbox off"));
+        }
+        assert_eq!(notices.activity.len(), ACTIVITY_MAX);
+        assert_eq!(notices.markers.len(), MARKERS_MAX);
     }
 
     #[test]

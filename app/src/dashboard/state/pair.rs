@@ -45,25 +45,49 @@ fn has_forgotten(result: &ActionResult) -> bool {
     repeated > 0 && result.inbox_keeps_s.is_some() && result.protections.is_on(Protection::Dedup)
 }
 
-/// Whether a switch was in a position that withstands the result's trigger. Only a pause defeats an unfenced lock.
+/// Whether a switch was in a position that withstands the result's trigger.
 fn withstands(result: &ActionResult, guard: Protection) -> bool {
+    if guard == Protection::Dedup && has_forgotten(result) {
+        return false;
+    }
+    // An unfenced lock is not safe in general, but only a trigger that lets its lease expire defeats it.
     let is_unfenced = guard == Protection::Stock && result.protections.stock == Stock::UnfencedLock;
+    if is_unfenced && !result.trigger.description().expires_lease() {
+        return true;
+    }
     result.protections.is_safe(guard, result.replicas)
-        && !(guard == Protection::Dedup && has_forgotten(result))
-        || is_unfenced && !result.trigger.description().expires_lease()
 }
 
 /// Whether a result belongs on the right: a protection against it was on, or it is the redrive after a poison message.
 pub fn is_fixed(result: &ActionResult) -> bool {
-    let mut switches = guards(result).iter().map(|guard| withstands(result, *guard));
-    if is_hold(result) {
-        return switches.all(|is_on| is_on);
+    if result.trigger == (Action::Redrive {}) {
+        return true;
     }
-    result.trigger == Action::Redrive {} || switches.any(|is_on| is_on)
+    let guards = guards(result);
+    if is_hold(result) {
+        return guards.iter().all(|guard| withstands(result, *guard));
+    }
+    guards.iter().any(|guard| withstands(result, *guard))
+}
+
+/// The protections that were off, and would have stopped the result's trigger or one of its anomalies.
+fn missing_protections(result: &ActionResult) -> Vec<Protection> {
+    let mut missing = Vec::new();
+    if !is_fixed(result) {
+        missing.extend(guards(result));
+    }
+    for &kind in AnomalyKind::ALL {
+        if result.anomalies.of(kind) > 0 && !missing.contains(&kind.protection()) {
+            missing.push(kind.protection());
+        }
+    }
+    missing.retain(|protection| !result.protections.is_on(*protection));
+    missing
 }
 
 fn are_comparable(one: &Action, other: &Action) -> bool {
-    one.trigger() == other.trigger() || is_about_dead_letters(one) && is_about_dead_letters(other)
+    let both_about_dead_letters = is_about_dead_letters(one) && is_about_dead_letters(other);
+    one.trigger() == other.trigger() || both_about_dead_letters
 }
 
 impl Pair {
@@ -81,21 +105,16 @@ impl Pair {
 
     /// Hides how the latest trigger ended, while the stage still plays it.
     pub fn without_ending(self) -> Self {
-        let ActionResult {
-            action,
-            trigger,
-            protections,
-            replicas,
-            inbox_keeps_s,
-            ongoing,
-            orders,
-            error,
-            ..
-        } = self.latest;
-        let mut latest = ActionResult::new(action, trigger, protections);
-        (latest.replicas, latest.inbox_keeps_s) = (replicas, inbox_keeps_s);
-        (latest.ongoing, latest.orders, latest.error) = (ongoing, orders, error);
-        Self { latest, ..self }
+        let whole = self.latest;
+        let latest = ActionResult {
+            replicas: whole.replicas,
+            inbox_keeps_s: whole.inbox_keeps_s,
+            ongoing: whole.ongoing,
+            orders: whole.orders,
+            error: whole.error,
+            ..ActionResult::new(whole.action, whole.trigger, whole.protections)
+        };
+        Self { latest, other: self.other }
     }
 
     pub fn has_two_sides(&self) -> bool {
@@ -105,54 +124,83 @@ impl Pair {
     /// An empty result with the settings of the side that has not been tried.
     pub fn untried(&self) -> ActionResult {
         let latest = &self.latest;
-        let (protections, replicas) = match self.next_step() {
-            FollowUp::AddReplica => (latest.protections, 2),
-            FollowUp::Choose(stock) => (latest.protections.with_stock(stock), latest.replicas),
-            _ if is_fixed(latest) => (Protections::OFF, latest.replicas),
-            _ => (latest.protections.all_on(latest.replicas), latest.replicas),
-        };
-        let mut untried = ActionResult::new(0, latest.trigger.clone(), protections);
-        untried.replicas = replicas;
+        let mut untried = ActionResult::new(0, latest.trigger.clone(), latest.protections);
+        untried.replicas = latest.replicas;
+        match self.next_step() {
+            FollowUp::AddReplica => untried.replicas = 2,
+            FollowUp::Choose(stock) => untried.protections = latest.protections.with_stock(stock),
+            _ if is_fixed(latest) => untried.protections = Protections::OFF,
+            _ => untried.protections = latest.protections.all_on(latest.replicas),
+        }
         untried
     }
 
+    /// The step that the stage's button offers after the latest trigger.
     pub fn next_step(&self) -> FollowUp {
         let latest = &self.latest;
-        match latest.trigger {
-            Action::Hold {} if latest.ongoing => return FollowUp::Send(Action::Release {}),
-            Action::Cut { target } if latest.ongoing => return FollowUp::Send(Action::Restore { target }),
-            Action::Poison {} => return FollowUp::Send(Action::Redrive {}),
-            Action::Redrive {} => return FollowUp::Send(Action::Poison {}),
-            _ => {}
+        if let Some(trigger) = second_half(latest) {
+            return FollowUp::Send(trigger);
         }
-        let guards = guards(latest);
-        let mut missing = if is_fixed(latest) { Vec::new() } else { guards.to_vec() };
-        missing.retain(|guard| !latest.protections.is_on(*guard));
-        for kind in AnomalyKind::ALL.iter().filter(|kind| latest.anomalies.of(**kind) > 0) {
-            let guard = kind.protection();
-            if !latest.protections.is_on(guard) && !missing.contains(&guard) {
-                missing.push(guard);
-            }
+        if let Some(fix) = fix_for(latest) {
+            return fix;
         }
-        let Protections { stock, ordering, .. } = latest.protections;
-        let expires_lease = latest.trigger.description().expires_lease();
-        match (&latest.trigger, stock) {
-            (_, Stock::UnfencedLock) if expires_lease => FollowUp::Choose(Stock::DistributedLock),
-            (_, Stock::Mutex) if guards == [Protection::Stock] && !is_fixed(latest) => {
-                FollowUp::Choose(Protections::ON.stock)
-            }
-            _ if has_forgotten(latest) => FollowUp::KeepIds,
-            _ if !missing.is_empty() => FollowUp::Switch(missing, true),
-            _ if expires_lease => FollowUp::Choose(Stock::UnfencedLock),
-            (_, Stock::Mutex) if guards == [Protection::Stock] => FollowUp::AddReplica,
-            (Action::Burst { .. }, Stock::SingleWriter) => FollowUp::ShowCost(Action::HotKey {}),
-            _ if guards == [Protection::Ordering] && ordering == Ordering::Buffer => {
-                FollowUp::ShowCost(Action::Poison {})
-            }
-            (trigger, _) if guards.is_empty() => FollowUp::Send(trigger.clone()),
-            _ => FollowUp::Switch(guards.to_vec(), false),
-        }
+        challenge_for(latest)
     }
+}
+
+/// The trigger that ends what a result has begun. Poison and redrive lead to each other.
+fn second_half(result: &ActionResult) -> Option<Action> {
+    match result.trigger {
+        Action::Hold {} if result.ongoing => Some(Action::Release {}),
+        Action::Cut { target } if result.ongoing => Some(Action::Restore { target }),
+        Action::Poison {} => Some(Action::Redrive {}),
+        Action::Redrive {} => Some(Action::Poison {}),
+        _ => None,
+    }
+}
+
+/// Whether a mutex was all that stood against the result's trigger.
+fn relies_on_mutex(result: &ActionResult) -> bool {
+    result.protections.stock == Stock::Mutex && guards(result) == [Protection::Stock]
+}
+
+/// The step that would protect the shop against a result's trigger, if it was not protected.
+fn fix_for(result: &ActionResult) -> Option<FollowUp> {
+    if result.protections.stock == Stock::UnfencedLock && result.trigger.description().expires_lease() {
+        return Some(FollowUp::Choose(Stock::DistributedLock));
+    }
+    if relies_on_mutex(result) && !is_fixed(result) {
+        return Some(FollowUp::Choose(Protections::ON.stock));
+    }
+    if has_forgotten(result) {
+        return Some(FollowUp::KeepIds);
+    }
+    let missing = missing_protections(result);
+    if missing.is_empty() {
+        return None;
+    }
+    Some(FollowUp::Switch(missing, true))
+}
+
+/// The step for a shop that needs no fix. It shows the protection's limit or its cost, or else the shop without it.
+fn challenge_for(result: &ActionResult) -> FollowUp {
+    let guards = guards(result);
+    if result.trigger.description().expires_lease() {
+        return FollowUp::Choose(Stock::UnfencedLock);
+    }
+    if relies_on_mutex(result) {
+        return FollowUp::AddReplica;
+    }
+    if matches!(result.trigger, Action::Burst { .. }) && result.protections.stock == Stock::SingleWriter {
+        return FollowUp::ShowCost(Action::HotKey {});
+    }
+    if guards == [Protection::Ordering] && result.protections.ordering == Ordering::Buffer {
+        return FollowUp::ShowCost(Action::Poison {});
+    }
+    if guards.is_empty() {
+        return FollowUp::Send(result.trigger.clone());
+    }
+    FollowUp::Switch(guards.to_vec(), false)
 }
 
 #[cfg(test)]
@@ -178,7 +226,8 @@ mod tests {
             (Action::Restore { target: Link::Broker }, Protections::ON),
         ]);
         assert_eq!(pair.next_step(), FollowUp::Switch(vec![Protection::Dedup], false));
-        assert_eq!((pair.latest.action, pair.other.map(|other| other.action)), (4, Some(1)));
+        assert_eq!(pair.latest.action, 4);
+        assert_eq!(pair.other.map(|other| other.action), Some(1));
     }
 
     #[test]
@@ -194,7 +243,8 @@ mod tests {
             let mut pair = compare(&[(trigger, Protections::ON.with_stock(stock))]);
             pair.latest.replicas = replicas;
             let pair = pair.without_ending();
-            assert_eq!((is_fixed(&pair.latest), pair.next_step()), (holds, step));
+            assert_eq!(is_fixed(&pair.latest), holds);
+            assert_eq!(pair.next_step(), step);
             assert_eq!(is_fixed(&pair.untried()), !holds);
         }
     }
@@ -205,7 +255,8 @@ mod tests {
         pair.latest.inbox_keeps_s = Some(2);
         assert!(is_fixed(&pair.latest));
         pair.latest.anomalies.double_shipments = 1;
-        assert_eq!((is_fixed(&pair.latest), pair.next_step()), (false, FollowUp::KeepIds));
+        assert!(!is_fixed(&pair.latest));
+        assert_eq!(pair.next_step(), FollowUp::KeepIds);
     }
 
     #[test]

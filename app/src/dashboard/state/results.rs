@@ -33,7 +33,8 @@ impl Results {
                 Ok(index) => known[index] = result,
                 Err(index) => known.insert(index, result),
             }
-            known.drain(..known.len().saturating_sub(RESULTS_MAX));
+            let surplus = known.len().saturating_sub(RESULTS_MAX);
+            known.drain(..surplus);
         });
     }
 }

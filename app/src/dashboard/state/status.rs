@@ -80,8 +80,10 @@ impl LiveStatus {
 
     /// The links that the user has cut, and must restore.
     pub fn cut_by_user(self) -> Vec<Link> {
-        let (mut cut, is_random) = (self.down.get().cut, self.is_random_cut.get());
-        cut.retain(|link| !is_random || *link != Link::Broker);
+        let mut cut = self.down.get().cut;
+        if self.is_random_cut.get() {
+            cut.retain(|link| *link != Link::Broker);
+        }
         cut
     }
 

@@ -38,7 +38,8 @@ pub fn borrow_from_tab(key: &'static str, current: impl Fn() -> Option<String> +
             if let Some(stored) = take_from_tab(key) {
                 borrowed.set_value(Some(stored));
             }
-            if event != "visibilitychange" || document().hidden() {
+            let has_become_visible = event == "visibilitychange" && !document().hidden();
+            if !has_become_visible {
                 let value = untrack(&*current).or_else(|| borrowed.get_value());
                 browser::save_in_tab(key, &value.unwrap_or_default());
             }

@@ -7,8 +7,14 @@ use crate::dashboard::stage::{Surroundings, Zone, sentences};
 use crate::dashboard::text::{self, number, protections};
 use crate::pictures::system_flow::Trouble;
 
+// The sentences about an outage. Those that end in `_DIRECT` are for a shop that publishes without an outbox.
+const NO_ANSWER: &str = "The broker does not answer.";
+const CUT: &str = "The shop's connections to the broker are closed. Events wait in the outbox.";
 const CUT_DIRECT: &str =
     "The shop's connections to the broker are closed. Without an outbox, new events are lost.";
+const SIMULATED_CUT: &str = "The broker is cut off (simulated). Events wait in the outbox.";
+const SIMULATED_CUT_DIRECT: &str =
+    "The broker is cut off (simulated). Without an outbox, new events are lost.";
 const RANDOM_CUT: &str =
     "A random fault has cut the broker. Orders go on, and their events wait in the outbox.";
 const RANDOM_CUT_DIRECT: &str =
@@ -16,7 +22,8 @@ const RANDOM_CUT_DIRECT: &str =
 
 /// The shop at a status, whose sample is the newest of `history`.
 pub fn of(status: &Status, lanes: Vec<Lane>, history: &History) -> Surroundings {
-    let (sample, gauges) = (&status.sample, &status.sample.gauges);
+    let sample = &status.sample;
+    let gauges = &sample.gauges;
     let rate = |series| history.value(Series::Rate(series), sample.at_ms);
     let figure = |zone| match zone {
         Zone::Customers => per_second(rate(|all| all.orders + all.refused + all.requests_replayed)),
@@ -30,7 +37,7 @@ pub fn of(status: &Status, lanes: Vec<Lane>, history: &History) -> Surroundings 
         protections: status.protections,
         traffic: status.traffic,
         is_broker_cut: is_down(status, Link::Broker),
-        outage: is_down(status, Link::Broker).then(|| outage(status)),
+        outage: outage(status),
         has_traffic: status.traffic.orders_per_s > 0,
         outbox_depth: gauges.outbox_depth,
         outbox_scale: Surroundings::outbox_scale_for(history.outbox_peak()),
@@ -48,25 +55,28 @@ fn is_down(status: &Status, link: Link) -> bool {
     status.down.cut.contains(&link) || status.down.unreachable.contains_key(link.name())
 }
 
-fn outage(status: &Status) -> &'static str {
-    let (with_outbox, without) = if !status.down.cut.contains(&Link::Broker) {
-        return "The broker does not answer.";
-    } else if status.random_cut {
-        (RANDOM_CUT, RANDOM_CUT_DIRECT)
-    } else if text::is_external(&status.engine.broker) {
-        ("The shop's connections to the broker are closed. Events wait in the outbox.", CUT_DIRECT)
-    } else {
-        (
-            "The broker is cut off (simulated). Events wait in the outbox.",
-            "The broker is cut off (simulated). Without an outbox, new events are lost.",
-        )
-    };
-    if status.protections.is_on(Protection::Publishing) { with_outbox } else { without }
+/// The sentence about the broker's outage, if there is one.
+fn outage(status: &Status) -> Option<&'static str> {
+    if !is_down(status, Link::Broker) {
+        return None;
+    }
+    if !status.down.cut.contains(&Link::Broker) {
+        return Some(NO_ANSWER);
+    }
+    let has_outbox = status.protections.is_on(Protection::Publishing);
+    if status.random_cut {
+        return Some(if has_outbox { RANDOM_CUT } else { RANDOM_CUT_DIRECT });
+    }
+    if text::is_external(&status.engine.broker) {
+        return Some(if has_outbox { CUT } else { CUT_DIRECT });
+    }
+    Some(if has_outbox { SIMULATED_CUT } else { SIMULATED_CUT_DIRECT })
 }
 
 /// The problem of a part of the shop. A crash is shown by its trigger's scene.
 fn trouble(status: &Status, history: &History, zone: Zone) -> Option<Trouble> {
-    let (sample, gauges) = (&status.sample, &status.sample.gauges);
+    let sample = &status.sample;
+    let gauges = &sample.gauges;
     // The relay keeps running until the outbox is empty, even after the outbox was switched off.
     let is_unused = gauges.outbox_depth == 0 && !status.protections.is_on(Protection::Publishing);
     Some(match zone {
@@ -91,7 +101,10 @@ fn wrong_rows(status: &Status) -> Option<Trouble> {
     if AnomalyKind::ALL.iter().any(can_grow) {
         return Some(Trouble::Down("Wrong rows"));
     }
-    (open.total() > 0).then_some(Trouble::Behind(protections::EARLIER_ROWS))
+    if open.total() > 0 {
+        return Some(Trouble::Behind(protections::EARLIER_ROWS));
+    }
+    None
 }
 
 /// The customers' figure.
@@ -101,7 +114,7 @@ fn per_second(requests: f64) -> String {
 
 /// The order service's figure.
 fn orders(count: u64) -> String {
-    crate::dashboard::text::many(count, "order", "orders")
+    text::many(count, "order", "orders")
 }
 
 /// The broker's figure.
