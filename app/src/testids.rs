@@ -28,8 +28,6 @@ pub const SECTION: &str = "section";
 pub const GROUP: &str = "group";
 /// The statements that decided the run, beside the diagram.
 pub const KEY_SQL: &str = "key-sql";
-/// The tiles of a live run. Each is `live-NAME`, and its number is `live-NAME-value`.
-pub const LIVE_METRICS: &str = "live-metrics";
 /// The list of kinds of fault.
 pub const PICK_FAULT: &str = "pick-fault";
 /// The list of steps or messages at which that fault can be injected.
@@ -78,8 +76,6 @@ pub const LOST_CONFIRM: &str = "lost-confirm";
 pub const FAILED_SEND: &str = "failed-send";
 /// The fields for late, duplicated and lost messages, and for lost acknowledgements.
 pub const MESSAGES: [&str; 4] = ["late-message", "double-message", "lost-message", "lost-ack"];
-/// The faults of a live run. Its buttons are `cut-PORT`, `stall-PORT` and `lift-PORT`, and its sliders `load-ACTORS`.
-pub const OUTAGES: &str = "outages";
 /// The field for database outages.
 pub const CUT_DATABASE: &str = "cut-database-at";
 /// The field for broker outages.

@@ -6,6 +6,5 @@ pub mod labels;
 pub(crate) mod lexer;
 pub mod result_side;
 pub(crate) mod switch;
-pub(crate) mod tile;
 pub mod units;
 pub(crate) mod widgets;

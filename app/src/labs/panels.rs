@@ -10,11 +10,8 @@ mod guarantees;
 mod in_flight;
 mod inspector;
 mod key_sql;
-mod live_metrics;
-mod load_sliders;
 mod manual;
 pub(crate) mod metrics;
-mod outages;
 mod outbox;
 pub(crate) mod replay_bar;
 mod source;
@@ -34,10 +31,8 @@ use self::explanation::ExplanationPanel;
 use self::guarantees::Guarantees;
 use self::inspector::Inspector;
 use self::key_sql::KeySql;
-use self::live_metrics::LiveMetrics;
 use self::manual::ManualPanel;
 use self::metrics::MetricsPanel;
-use self::outages::OutagePanel;
 use self::outbox::OutboxPanel;
 use self::replay_bar::ReplayBar;
 use self::source::SourceFile;
@@ -115,7 +110,6 @@ pub fn Screen(
     let has_run = replay.run.with_untracked(Option::is_some);
     view! {
             <ConnectionState replay catalog is_earlier />
-            {piece_when(move || manual.may_break(), move || view! { <OutagePanel manual /> })}
             // Above the diagram, which grows during a run: buttons must not move.
             {soon(has_run, move || view! { <ReplayBar manual take_over /> }.into_any())}
             <DiagramPanel manual presenting catalog invitation>
@@ -124,7 +118,7 @@ pub fn Screen(
             {piece_when(is_manual, move || view! { <ManualPanel manual on_anew catalog /> })}
             {piece_when(move || !is_manual(), move || view! { <ManualPanel manual on_anew catalog /> })}
             {soon(has_run, move || view! {
-                <div class="beside"><LiveMetrics replay /><KeySql replay /></div>
+                <div class="beside"><KeySql replay /></div>
                 <OutboxPanel replay />
                 <TablesPanel replay />
             }.into_any())}

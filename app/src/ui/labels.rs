@@ -32,6 +32,11 @@ pub(crate) fn not_started(why: &str) -> String {
     format!("Not started. {why}")
 }
 
+/// Shows only a run's verdict and its picture, in large type.
+pub(crate) const PRESENT: &str = "Present";
+/// Leaves that view.
+pub(crate) const END_PRESENTATION: &str = "End presentation";
+
 /// Pauses a replay.
 pub(crate) const PAUSE: &str = "Pause";
 /// Shows the previous page of a list.

@@ -46,7 +46,7 @@ pub fn ManualPanel(
     // The generation of the run that the panel is shown for.
     let run = Memo::new(move |before: Option<&Option<u64>>| match before {
         Some(before) if manual.is_replaced() => *before,
-        _ => (manual.turn().is_some() && !manual.may_break()).then(|| manual.replay.generation.get()),
+        _ => manual.turn().is_some().then(|| manual.replay.generation.get()),
     });
     piece(move || run.get().map(|_| view! { <Panel manual on_anew catalog /> }))
 }

@@ -128,7 +128,7 @@ fn TakeOver(manual: ManualMode, take_over: Callback<()>) -> impl IntoView {
             "Step manually from here"
         </button>
         // While a run waits for the user, its own panel shows the error.
-        <p class="fault" role="alert">{piece(move || manual.problem.get().filter(|_| manual.replay.is_over() || manual.goes_on() && !manual.may_break()))}</p>
+        <p class="fault" role="alert">{piece(move || manual.problem.get().filter(|_| manual.replay.is_over() || manual.goes_on()))}</p>
     }
 }
 
@@ -165,7 +165,7 @@ fn Paces(manual: ManualMode) -> impl IntoView {
         <div class="manual-tools paces" role="group" aria-label="Speed" data-testid=testids::PACES>
             {paces.each()}
         </div>
-        <p class="fault" role="alert">{piece(move || manual.problem.get().filter(|_| !manual.may_break()))}</p>
+        <p class="fault" role="alert">{piece(move || manual.problem.get())}</p>
     }
 }
 

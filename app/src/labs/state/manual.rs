@@ -75,7 +75,7 @@ impl ManualMode {
     }
 
     /// Whether no action is in flight. The next offer may arrive before the response, and proves that the action arrived.
-    pub fn is_free(&self) -> bool {
+    fn is_free(&self) -> bool {
         !self.is_moving.get_untracked()
             || self.answered_offer.get_value().is_some_and(|made| self.shown_offer() > Some(made))
     }
@@ -145,17 +145,8 @@ impl ManualMode {
         self.replay.offer.with(|offer| offer.as_ref().is_some_and(by_itself)) && !self.replay.is_over()
     }
 
-    /// Whether a fault can be injected into the live run now (tracked).
-    pub fn may_break(&self) -> bool {
-        let something = |offer: &Offer| !offer.may_cut.is_empty() || !offer.may_crash.is_empty();
-        self.replay.offer.with(|offer| offer.as_ref().is_some_and(something)) && !self.replay.is_over()
-    }
-
     /// Returns the user's possible action (tracked): `choose` the next step, or `act` in another way.
     pub fn turn(&self) -> Option<&'static str> {
-        if self.may_break() {
-            return Some("act");
-        }
         let is_over = self.replay.is_over();
         let turn = |offer: &Offer| if offer.may_choose { "choose" } else { "act" };
         let asked =

@@ -1,11 +1,9 @@
 //! Holds the labels that a run's diagram shares with its legend and its exports.
 
+pub(crate) use crate::ui::labels::{END_PRESENTATION as LEAVE, PRESENT};
+
 /// Shown before the first run.
 pub const EMPTY: &str = "Press Run. Each actor gets a lane, with the database rows below.";
-/// Shows only the diagram and the verdict, in large type.
-pub const PRESENT: &str = "Present";
-/// Ends the presentation.
-pub const LEAVE: &str = "End presentation";
 /// The note below a scheduled run.
 pub const TIME_VIRTUAL: &str = "Scheduled run: one actor runs at a time, and time is virtual.";
 /// The note below a live run.
