@@ -11,15 +11,14 @@ use crate::frame::set_title;
 use crate::labs::controls::Controls;
 use crate::labs::predict::Predict;
 use crate::labs::state::CatalogHandle;
-use crate::labs::state::draft::{
-    ALL_DETAIL, DETAIL_KEY, Draft, RUN_KEY, SECTION_KEY, START_KEY, SUBJECT_KEY,
-};
+use crate::labs::state::draft::{Draft, RUN_KEY, START_KEY, SUBJECT_KEY};
 use crate::labs::state::form::Form;
 use crate::labs::state::replay::{PICKED, Replay};
 use crate::learn::path::PATH_KEY;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, flag, piece, piece_when, press, text};
 use crate::routes::address::{self, PRESENT_KEY, Pairs};
+use crate::routes::address::{ALL_DETAIL, DETAIL_KEY, SECTION_KEY};
 use crate::routes::lazy::{LazyPart, WHOLE, lazy};
 use crate::routes::not_found::Lost;
 use crate::routes::page_data::{EmbeddedRun, PageData};
@@ -31,7 +30,6 @@ mod interleavings;
 mod origin;
 mod results;
 mod search_panel;
-mod sections;
 mod settings;
 mod state;
 mod strategy_table;

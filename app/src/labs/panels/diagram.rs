@@ -1,12 +1,9 @@
 //! Shows a run's diagram with its controls and its text alternative.
 
 mod canvas;
-mod caption;
-mod code;
 mod height;
 mod legend;
 mod overview;
-mod screen_reader;
 
 use std::sync::Arc;
 
@@ -19,15 +16,15 @@ use model::view::fold::FoldedRun;
 
 pub use self::canvas::Painter;
 use self::canvas::{LivePicture, watch};
-use self::caption::Caption;
-use self::code::Code;
 pub use self::legend::Legend;
 #[cfg(feature = "ssr")]
 pub use self::legend::LegendItems;
 use self::overview::Overview;
 pub(crate) use self::overview::small_picture;
-pub use self::screen_reader::Spoken;
-use self::screen_reader::SpokenLog;
+use super::picture::caption::Caption;
+use super::picture::code::Code;
+use super::picture::screen_reader::Spoken;
+use super::picture::screen_reader::SpokenLog;
 use super::verdict::QUEUED;
 use crate::labs::state::CatalogHandle;
 use crate::labs::state::manual::ManualMode;

@@ -9,9 +9,9 @@ use model::spec::Spec;
 use model::spec::catalog::{Catalog, Design, ScenarioCard};
 
 use super::search_panel::{Column, Search, SearchPanel, outcome, settings, word};
-use super::sections::Section;
 use super::state::Workbench;
 use crate::client::runs;
+use crate::labs::panels::sections::Section;
 use crate::pictures::sentence::failure_point;
 use crate::platform::reactive::{Each, piece};
 use crate::testids;

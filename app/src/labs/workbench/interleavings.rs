@@ -8,9 +8,9 @@ use model::spec::Spec;
 use model::spec::catalog::Catalog;
 
 use super::search_panel::{Column, Search, SearchPanel, outcome, settings};
-use super::sections::Section;
 use super::state::Workbench;
 use crate::client::runs;
+use crate::labs::panels::sections::Section;
 use crate::platform::reactive::piece;
 use crate::testids;
 use crate::ui::units::count;

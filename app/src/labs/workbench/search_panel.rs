@@ -6,8 +6,8 @@ use model::spec::Spec;
 use model::spec::catalog::Catalog;
 use model::spec::retry::Retry;
 
-use super::sections::Section;
 use super::state::Workbench;
+use crate::labs::panels::sections::Section;
 use crate::labs::play::workbench_of;
 use crate::labs::summary;
 use crate::platform::reactive::{flag, piece, press, text};

@@ -14,14 +14,12 @@ use model::spec::catalog::{GuaranteeValue, StrategyCard};
 use model::spec::schedule::Schedule;
 use model::spec::{Pace, Spec, query};
 
-use super::sections::Section;
 use super::settings;
 use crate::client::runs;
 use crate::labs::panels::explanation;
+use crate::labs::panels::sections::Section;
 use crate::labs::predict::Guess;
-use crate::labs::state::draft::{
-    ALL_DETAIL, DETAIL_KEY, Draft, RUN_KEY, START_KEY, SUBJECT_KEY, SYMPTOM_KEY,
-};
+use crate::labs::state::draft::{Draft, RUN_KEY, START_KEY, SUBJECT_KEY, SYMPTOM_KEY};
 use crate::labs::state::form::Form;
 use crate::labs::state::manual::ManualMode;
 use crate::labs::state::replay::{Replay, Restart};
@@ -31,6 +29,7 @@ use crate::platform::browser;
 use crate::platform::reactive::effect;
 use crate::reference::symptoms;
 use crate::routes::address::{self, encode};
+use crate::routes::address::{ALL_DETAIL, DETAIL_KEY};
 use crate::routes::lazy::once_alive;
 use crate::testids;
 use crate::ui::labels::not_started;

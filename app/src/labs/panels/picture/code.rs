@@ -28,7 +28,7 @@ const NOW: &str = "code-now";
 
 /// The code at the current entry.
 #[component]
-pub(super) fn Code(replay: Replay, catalog: CatalogHandle, hover: RwSignal<Option<u64>>) -> impl IntoView {
+pub fn Code(replay: Replay, catalog: CatalogHandle, hover: RwSignal<Option<u64>>) -> impl IntoView {
     let moment = Memo::new(move |_| {
         let seq = described_entry(replay, Some(hover)).map_or_else(|| replay.shown(), |seq| seq as usize);
         seq.min(replay.count.get())

@@ -5,11 +5,10 @@
 use leptos::prelude::*;
 use model::spec::catalog::ScenarioCard;
 
-use super::state::Workbench;
-use crate::labs::state::draft::SECTION_KEY;
+use crate::labs::workbench::Workbench;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, press, text};
-use crate::routes::address;
+use crate::routes::address::{self, SECTION_KEY};
 use crate::testids;
 
 /// The id of the row of tabs.

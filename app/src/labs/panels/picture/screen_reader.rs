@@ -39,7 +39,7 @@ fn throttled(is_due: StoredValue<bool>, pause: Duration, act: impl FnOnce() + 's
 
 /// A log of the latest entries. It is not announced, because speech is slower than a run.
 #[component]
-pub(super) fn SpokenLog(replay: Replay) -> impl IntoView {
+pub fn SpokenLog(replay: Replay) -> impl IntoView {
     let (spoken, is_due) = (RwSignal::new(replay.shown_now()), StoredValue::new(false));
     effect(move || {
         replay.shown();

@@ -5,7 +5,7 @@ use model::journal::event::{Entry, Event};
 use model::journal::verdict::Evidence;
 use model::view::flow::subject;
 
-use super::canvas::Painter;
+use crate::labs::panels::diagram::Painter;
 use crate::labs::panels::inspector::{INSPECTOR, has_sent, sent};
 use crate::labs::panels::replay_bar::{self, StepButton};
 use crate::labs::state::CatalogHandle;
@@ -28,7 +28,7 @@ const PRESS_A_COLUMN: &str =
 /// Describes one entry and shows what it sent to the database. That is the last highlighted evidence, or else the entry
 /// under the pointer, the selected entry, or the current one.
 #[component]
-pub(super) fn Caption(
+pub fn Caption(
     replay: Replay,
     painter: Painter,
     hover: RwSignal<Option<u64>>,
