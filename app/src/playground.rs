@@ -12,6 +12,7 @@ pub(crate) mod results;
 pub(crate) mod shown;
 mod snapshots;
 mod state;
+pub mod story;
 pub(crate) mod trace;
 mod wrap;
 

@@ -20,6 +20,7 @@ mod journal;
 mod judge;
 mod lessons;
 mod listen;
+mod markdown;
 mod matrix;
 mod output;
 mod progress;
@@ -82,7 +83,6 @@ fn engine_flags(command: &mut Command) -> Option<&mut EngineArguments> {
     Some(match command {
         Command::Serve(arguments) | Command::Doctor(arguments) => &mut arguments.engines,
         Command::Run(arguments) => &mut arguments.engines,
-        Command::Check(arguments) => &mut arguments.engines,
         Command::Isolation(arguments) => &mut arguments.engines,
         Command::Replay(arguments) => &mut arguments.engines,
         Command::Catalog(arguments) => &mut arguments.engines,
@@ -91,8 +91,13 @@ fn engine_flags(command: &mut Command) -> Option<&mut EngineArguments> {
         Command::Prove(arguments) => &mut arguments.engines,
         // `export` checks its folder before it starts a server.
         Command::Export(_) => return None,
-        // `test` reads its files before it starts a server, and `--init` needs none.
-        Command::Test(_) | Command::Judge(_) | Command::Completions { .. } | Command::Inventory => {
+        // `test` reads its files before it starts a server, and `--init` needs none. It and `check` report a server
+        // that does not start in the file of `--markdown`.
+        Command::Test(_)
+        | Command::Check(_)
+        | Command::Judge(_)
+        | Command::Completions { .. }
+        | Command::Inventory => {
             return None;
         }
     })

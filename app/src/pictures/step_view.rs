@@ -11,7 +11,7 @@ mod trace;
 
 use leptos::prelude::*;
 
-pub use self::headline::{Headline, plain_wrong_value, with_code, wrong_value};
+pub use self::headline::{Headline, headline, with_code};
 pub use self::lanes::{Layout, colour};
 pub use self::program::Program;
 pub use self::rows::{Cell, Grid, Rows};
@@ -62,12 +62,6 @@ pub fn StepView(
         </div>
     }
     .into_any()
-}
-
-/// Names the broken invariants. A name states what should be true, so it must not stand alone.
-pub fn expected(names: &[String]) -> String {
-    let names: Vec<String> = names.iter().map(|name| format!("\u{201c}{name}\u{201d}")).collect();
-    format!("This should be true, and is not: {}.", names.join(", "))
 }
 
 /// Stands for folded steps.

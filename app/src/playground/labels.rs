@@ -9,17 +9,16 @@ pub(crate) const TITLE: &str = "SQL playground";
 pub(crate) const GO_TO_ERROR: &str = "Go to the error";
 
 pub const SEARCHING: &str = "Searching\u{2026}";
+pub const BROKEN: &str = "Broken";
 pub const HOLDS: &str = "Holds";
 pub const UNDECIDED: &str = "Undecided";
 pub const NO_RESULT: &str = "No result";
-pub(crate) const ERROR_BROKEN: &str =
-    "A session ends with an error that it does not have when the sessions run one after another.";
 
 pub const STEPS: &str = "Steps";
 
 pub const CHOOSE: &str = "Choose the next session";
-pub const MANUAL_BROKEN: &str = "This interleaving breaks";
 pub const MANUAL_HOLDS: &str = "This interleaving holds";
+pub const UNFINISHED: &str = "An unfinished run";
 pub const UNDO: &str = "Undo";
 pub const RESTART: &str = "Restart";
 pub const BACK_TO_RESULT: &str = "Back to the result";

@@ -8,7 +8,7 @@ use leptos::task::spawn_local;
 use wasm_bindgen::JsValue;
 
 use super::example_link::EXAMPLE;
-use super::state::Playground;
+use super::state::{Playground, database_of};
 use super::{PAGE, commands, editor, labels};
 use crate::client::scripts::{self, Example};
 use crate::learn::subject::{self, Page};
@@ -103,14 +103,26 @@ fn address(page: Playground) -> String {
     subject::link(untrack(|| page.subject()), Page::Script, "", [PAGE, &query].concat()) + &fragment
 }
 
-/// The query and the fragment that open the script.
+/// The address of the script that ran, on this database. The editor may hold another script by now.
+pub fn of_submitted(page: Playground, database: &str) -> String {
+    let text = page.submitted.get().map(|submitted| submitted.text).unwrap_or_default();
+    let chosen = (database != database_of(&text)).then_some(database);
+    let (query, fragment) = parts(page, &text, chosen);
+    [PAGE, &query, &fragment].concat()
+}
+
+/// The query and the fragment that open the editor's script.
 fn own_parts(page: Playground) -> (String, String) {
-    let text = page.text.get();
-    let database = page.chosen.get().map(|name| format!("&{DATABASE_KEY}={name}")).unwrap_or_default();
+    parts(page, &page.text.get(), page.chosen.get().as_deref())
+}
+
+/// `chosen` is a database that overrides the script's.
+fn parts(page: Playground, text: &str, chosen: Option<&str>) -> (String, String) {
+    let database = chosen.map(|name| format!("&{DATABASE_KEY}={name}")).unwrap_or_default();
     match page.example.get().filter(|example| example.text == text) {
         Some(example) => (format!("?{EXAMPLE_KEY}={}{database}", example.name), String::new()),
         None => {
-            let script = String::from(js_sys::encode_uri_component(&text));
+            let script = String::from(js_sys::encode_uri_component(text));
             // After a reload, further edits must still count as those of the scene's script.
             let origin = page.scene_example().map(|example| format!("&{EXAMPLE_KEY}={}", example.name));
             let query = format!("?{LENGTH_KEY}={}{database}{}", text.len(), origin.unwrap_or_default());

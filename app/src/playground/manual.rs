@@ -14,25 +14,25 @@ use crate::ui::widgets::Button;
 
 /// The latest step, or the verdict on this one interleaving.
 pub fn banner(played: &Shown) -> Banner {
-    let (kind, title, sentence) = match played.verdict {
-        Some(Verdict::Broken) => ("broken", labels::MANUAL_BROKEN, results::violation(played)),
-        Some(Verdict::Holds) => (
+    let banner = |kind, title, sentence: &str| Banner::new(kind, title, vec![sentence.to_owned()]);
+    match played.verdict {
+        Some(Verdict::Broken) => Banner {
+            violation: played.violation(),
+            cause: played.cause().map(|cause| cause.sentence.clone()),
+            ..Banner::new("broken", labels::BROKEN, Vec::new())
+        },
+        Some(Verdict::Holds) => banner(
             "holds",
             labels::MANUAL_HOLDS,
-            "Another order may still break. Find a race searches the others.".to_owned(),
+            "Another order may still break. Find a race searches the others.",
         ),
         Some(Verdict::Undecided) => {
-            ("undecided", labels::UNDECIDED, "Not all serial orders could be compared.".to_owned())
+            banner("undecided", labels::UNDECIDED, "Not all serial orders could be compared.")
         }
         None if played.interleaving.steps.is_empty() => {
-            ("manual", labels::CHOOSE, "Each press runs one statement of that session.".to_owned())
+            banner("manual", labels::CHOOSE, "Each press runs one statement of that session.")
         }
-        None => ("manual", labels::CHOOSE, trace::summary(played, played.interleaving.steps.len())),
-    };
-    Banner {
-        value: played.wrong_value(),
-        cause: played.cause().map(|cause| cause.sentence.clone()),
-        ..Banner::new(kind, title, vec![sentence])
+        None => banner("manual", labels::CHOOSE, &trace::summary(played, played.interleaving.steps.len())),
     }
 }
 
@@ -72,7 +72,7 @@ pub fn panel(page: Playground) -> AnyView {
         <div class="sql-row sql-sessions" role="group" aria-label=labels::CHOOSE>{sessions}</div>
         <div class="sql-row sql-trace-head">
             <div class="sql-row">{undo}{restart}{back}</div>
-            {trace::view_switch(page)}
+            {trace::tools(page, move || page.manual.get())}
         </div>
         {steps}
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use check_report::{ERROR_INVARIANT, Report, SERIAL_INVARIANT, Verdict, is_serial};
+use check_report::{Report, Verdict, Violation, is_serial};
 use leptos::prelude::*;
 
 use super::shown::Shown;
@@ -10,7 +10,7 @@ use super::snapshots::Snapshots;
 use super::state::{DatabaseResult, Playground};
 use super::{commands, labels, manual, notes, trace};
 use crate::client::transport::Failure;
-use crate::pictures::step_view::{self, Headline};
+use crate::pictures::step_view::Headline;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, flag, piece, piece_when, press, text};
 use crate::ui::widgets::Button;
@@ -29,16 +29,16 @@ pub struct Banner {
     /// `broken`, `holds`, `undecided`, `bad-script`, `error`, `manual` or `none`.
     pub kind: &'static str,
     pub title: &'static str,
-    /// The wrong value, which follows the title.
-    pub value: Option<String>,
+    /// What the interleaving below has broken. The name follows the title.
+    pub violation: Option<Violation>,
     pub sentences: Vec<String>,
-    /// Why the interleaving below went wrong. It follows the first sentence.
+    /// Why the interleaving below went wrong. It comes before the sentences.
     pub cause: Option<String>,
 }
 
 impl Banner {
     pub fn new(kind: &'static str, title: &'static str, sentences: Vec<String>) -> Self {
-        Self { kind, title, value: None, sentences, cause: None }
+        Self { kind, title, violation: None, sentences, cause: None }
     }
 }
 
@@ -74,7 +74,7 @@ pub fn panel(page: Playground) -> AnyView {
     .into_any()
 }
 
-pub fn show_banner(Banner { kind, title, value, sentences, cause }: Banner) -> AnyView {
+pub fn show_banner(Banner { kind, title, violation, sentences, cause }: Banner) -> AnyView {
     let paragraph = |sentence: String| match kind {
         "error" => view! { <p>{notes::with_code(&sentence)}</p> }.into_any(),
         _ => view! { <p>{sentence}</p> }.into_any(),
@@ -82,9 +82,10 @@ pub fn show_banner(Banner { kind, title, value, sentences, cause }: Banner) -> A
     let mut sentences: Vec<AnyView> = sentences.into_iter().map(paragraph).collect();
     if let Some(cause) = cause {
         let cause = view! { <p class="sql-cause" data-testid="sql-cause">{notes::with_code(&cause)}</p> };
-        sentences.insert(sentences.len().min(1), cause.into_any());
+        sentences.insert(0, cause.into_any());
     }
-    view! { <Headline testid="sql-verdict" kind tone=tone(title) title value content=sentences /> }.into_any()
+    view! { <Headline testid="sql-verdict" kind tone=tone(title) title violation content=sentences /> }
+        .into_any()
 }
 
 /// A script that holds but can fail with an error is no plain success.
@@ -113,7 +114,7 @@ pub fn of_report(shown: &Shown) -> Banner {
         (Verdict::Broken, _) if !report.choices.is_empty() && is_serial(&report.counterexample) => {
             ("broken", "Broken in a serial order", broken(*broken_runs, *runs, server))
         }
-        (Verdict::Broken, _) => ("broken", "Race found", broken(*broken_runs, *runs, server)),
+        (Verdict::Broken, _) => ("broken", labels::BROKEN, broken(*broken_runs, *runs, server)),
         (Verdict::Holds, _) if error.is_some() => ("holds", HOLDS_WITH_ERROR, holds(*runs, server)),
         (Verdict::Holds, _) => ("holds", labels::HOLDS, holds(*runs, server)),
         (_, Some(unfinished)) => {
@@ -121,26 +122,14 @@ pub fn of_report(shown: &Shown) -> Banner {
         }
         (_, None) => ("undecided", labels::UNDECIDED, in_doubt(*runs, server)),
     };
-    let violation = (*verdict == Verdict::Broken).then(|| violation(shown));
     let coverage = report.unfinished.as_ref().and_then(|unfinished| unfinished.coverage());
     let doubts = report.doubts.iter().map(|doubt| labels::doubt(doubt.line, &doubt.message));
-    let verdict = violation.into_iter().chain(error).chain([summary]).chain(report.assuming());
+    let verdict = error.into_iter().chain([summary]).chain(report.assuming());
     let sentences = verdict.chain(coverage).chain(doubts).collect();
     Banner {
-        value: shown.wrong_value(),
+        violation: shown.violation(),
         cause: shown.cause().map(|cause| cause.sentence.clone()),
         ..Banner::new(kind, title, sentences)
-    }
-}
-
-/// What a broken interleaving violates.
-pub fn violation(shown: &Shown) -> String {
-    match shown.broken_invariants.first().map(String::as_str) {
-        Some(SERIAL_INVARIANT) => {
-            "No serial order of the committed transactions gives these final rows.".to_owned()
-        }
-        Some(ERROR_INVARIANT) => labels::ERROR_BROKEN.to_owned(),
-        _ => step_view::expected(&shown.broken_invariants),
     }
 }
 
@@ -210,7 +199,7 @@ fn details(page: Playground, report: Arc<Shown>) -> AnyView {
     view! {
         <div class="sql-row sql-trace-head">
             <h3>{title}</h3>
-            {trace::view_switch(page)}
+            {trace::tools(page, move || page.outcome()?.result.ok())}
         </div>
         {stepper}
         {steps}

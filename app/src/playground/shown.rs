@@ -1,16 +1,15 @@
 //! One interleaving on screen, from a search or from manual mode.
 
 use check_report::exercise::CRASH;
-use check_report::{Cause, CauseKind, Explanation, Interleaving, Played, Report, Table, Verdict};
+use check_report::{Cause, CauseKind, Explanation, Interleaving, Played, Report, Table, Verdict, Violation};
 
-use crate::pictures::step_view::{self, Line, Rows, Trace};
+use crate::pictures::step_view::{Line, Rows, Trace};
 
 pub struct Shown {
     pub database: String,
     pub sessions: Vec<String>,
     /// None while a session of manual mode can still move.
     pub verdict: Option<Verdict>,
-    pub broken_invariants: Vec<String>,
     /// The counterexample, or else the example of an error. It is empty if a search found neither.
     pub interleaving: Interleaving,
     pub explanation: Explanation,
@@ -63,9 +62,9 @@ impl Shown {
         steps > usize::from(session == CRASH)
     }
 
-    /// What a broken invariant found, as a headline.
-    pub fn wrong_value(&self) -> Option<String> {
-        step_view::plain_wrong_value(&self.broken_invariants, &self.explanation)
+    /// What the interleaving has broken, once it has ended.
+    pub fn violation(&self) -> Option<Violation> {
+        Violation::of(self.interleaving.ending.as_ref()?, Some(&self.explanation))
     }
 
     /// The rows after the last step, if they are known.
@@ -85,7 +84,6 @@ impl From<Played> for Shown {
             database: played.database.name().to_owned(),
             sessions: played.sessions,
             verdict: played.verdict,
-            broken_invariants: played.broken_invariants,
             interleaving: played.interleaving,
             explanation: played.explanation.unwrap_or_default(),
             search: None,
@@ -110,7 +108,6 @@ impl From<Report> for Shown {
             database: report.database.name().to_owned(),
             sessions: report.sessions.clone(),
             verdict: Some(report.verdict),
-            broken_invariants: report.broken_invariants.clone(),
             interleaving: Interleaving { choices, steps, next: Vec::new(), ending: report.ending.clone() },
             explanation,
             search: Some(report),

@@ -1,12 +1,15 @@
-//! Gives the step view the script's program, and lets the user choose lanes or a transcript.
+//! Gives the step view the script's program, and lets the user share the steps, or choose lanes or a transcript.
 
 use std::sync::Arc;
 
+use check_report::Verdict;
 use leptos::prelude::*;
 
-use super::labels;
 use super::shown::Shown;
 use super::state::{Playground, is_spec};
+use super::{labels, link, story};
+use crate::client::scripts::Example;
+use crate::pictures::share::{self, Story};
 use crate::pictures::step_view::{self, Layout, Program, Rows, StepView, Trace};
 use crate::platform::reactive::Live;
 use crate::ui::switch::Switch;
@@ -14,7 +17,35 @@ use crate::ui::switch::Switch;
 /// The two views of an interleaving.
 const VIEWS: [&str; 2] = ["Lanes", "Transcript"];
 
-pub fn view_switch(page: Playground) -> AnyView {
+/// The controls above the steps. `shown` gives the interleaving that is on screen.
+pub fn tools(page: Playground, shown: impl Fn() -> Option<Arc<Shown>> + 'static) -> AnyView {
+    let share =
+        share::control_with_link(move || shown().map(|shown| shared(page, &shown)).unwrap_or_default());
+    view! { <div class="sql-row">{view_switch(page)}{share}</div> }.into_any()
+}
+
+fn shared(page: Playground, shown: &Shown) -> Story {
+    let mut story = story::of_script(shown);
+    if shown.verdict == Some(Verdict::Broken) {
+        story.fix.extend(gallery_fix(page, &shown.database));
+    }
+    story.link = Some(link::of_submitted(page, &shown.database));
+    story
+}
+
+/// The tested fix of the script that ran, if that is one of the gallery's, on the database that it is written for.
+fn gallery_fix(page: Playground, database: &str) -> Option<String> {
+    let submitted = page.submitted.get()?;
+    page.problems.with(|problems| {
+        let is_submitted = |example: &Example| example.text == submitted.text && example.database == database;
+        let problem = problems.iter().find(|problem| problem.examples.iter().any(is_submitted))?;
+        let fix =
+            problem.examples.iter().find(|example| example.role == "fix" && example.database == database)?;
+        Some(format!("{}. {}", fix.title.trim_end_matches('.'), fix.description))
+    })
+}
+
+fn view_switch(page: Playground) -> AnyView {
     let chosen: Live<usize> = Arc::new(move || usize::from(!page.shows_lanes.get()));
     let turn = Callback::new(move |side: usize| page.shows_lanes.set(side == 0));
     let sides: &'static [&'static str] = &VIEWS;

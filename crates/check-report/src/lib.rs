@@ -9,11 +9,13 @@ mod cause;
 mod database;
 mod explained;
 mod report;
+mod violation;
 
 pub use cause::{Cause, CauseKind};
 pub use database::Database;
 pub use explained::{ErrorExample, Explanation, InvariantValue, Played, Unfinished};
 pub use report::{
-    ERROR_INVARIANT, Ending, ErrorCount, Interleaving, InvariantResult, Progress, Report, SERIAL_INVARIANT,
-    ScriptError, SerialOrders, Step, StepError, Table, Verdict, is_folded, is_serial,
+    DEADLOCK_INVARIANT, ERROR_INVARIANT, Ending, ErrorCount, Interleaving, InvariantResult, Progress, Report,
+    SERIAL_INVARIANT, ScriptError, SerialOrders, Step, StepError, Table, Verdict, is_folded, is_serial,
 };
+pub use violation::{BrokenInvariant, Violation};

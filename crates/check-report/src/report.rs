@@ -2,13 +2,16 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Database, ErrorExample, Explanation, Unfinished};
+use crate::{Database, ErrorExample, Explanation, Unfinished, Violation};
 
 /// The name under which a script without invariants breaks.
 pub const SERIAL_INVARIANT: &str = "the final tables equal those of a serial order";
 
 /// The name under which an uncaught error breaks a check that fails on errors.
 pub const ERROR_INVARIANT: &str = "sessions fail only as they would one after another";
+
+/// The name under which a deadlock breaks a check that fails on deadlocks, even if its victim retries.
+pub const DEADLOCK_INVARIANT: &str = "no transaction deadlocks";
 
 /// A fault of the script, with its place.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -96,6 +99,11 @@ pub struct Report {
 }
 
 impl Report {
+    /// What the counterexample has broken.
+    pub fn violation(&self) -> Option<Violation> {
+        Violation::of(self.ending.as_ref()?, self.explanation.as_ref())
+    }
+
     /// Names the assumptions, as a sentence that belongs beside the verdict. A counterexample needs none.
     pub fn assuming(&self) -> Option<String> {
         let is_needed = !self.assumptions.is_empty() && self.verdict != Verdict::Broken;

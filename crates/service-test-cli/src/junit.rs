@@ -1,5 +1,6 @@
 //! `--junit`: the results as JUnit XML, with one test case for each file.
 
+use service_test::Tested;
 use text::{one_line, sanitize};
 
 use crate::{FileResult, report};
@@ -29,7 +30,7 @@ fn problem(file: &FileResult) -> Option<&'static str> {
 
 fn case(file: &FileResult) -> String {
     let (message, report) = match &file.result {
-        Ok(tested) => (report::headline(tested), report::text(tested, &file.style())),
+        Ok(tested) => (message(tested), report::text(tested, &file.style())),
         Err(untested) => {
             (untested.sentence.lines().next().unwrap_or_default().to_owned(), untested.sentence.clone())
         }
@@ -46,6 +47,15 @@ fn case(file: &FileResult) -> String {
         "    <testcase classname=\"interleave\" name=\"{name}\" file=\"{name}\" time=\"{time:.3}\">\n      {content}\n    \
          </testcase>\n"
     )
+}
+
+/// A CI system lists this line by itself, so it has the values too.
+fn message(tested: &Tested) -> String {
+    let headline = report::headline(tested);
+    match report::violation(tested).and_then(|violation| violation.values) {
+        Some(values) => format!("{headline}: {values}"),
+        None => headline,
+    }
 }
 
 /// XML 1.0 has no way to write most control characters, U+FFFE or U+FFFF.
@@ -67,7 +77,7 @@ mod tests {
         let document = document(&[samples::file_result(samples::lost_update())]);
         assert!(
             document
-                .contains(r#"<failure type="broken" message="`allocated` is 1, expected 2 (lost update)">"#)
+                .contains(r#"<failure type="broken" message="every sold lamp is allocated: `allocated` is 1, expected 2 (lost update)">"#)
         );
         assert!(
             document.contains("… 41 statements") && document.contains("--replay stock.run"),

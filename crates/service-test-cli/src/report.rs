@@ -7,13 +7,13 @@ pub(crate) mod samples;
 mod short;
 #[cfg(test)]
 mod tests;
+mod violation;
 
-use service_test::{
-    EXIT_INVARIANT, Method, Replayed, STATUS_INVARIANT, STATUSES_INVARIANT, STUCK_INVARIANT, Summary, Tested,
-};
-use sql_check::{Progress, SERIAL_INVARIANT, Verdict};
+use service_test::{Method, Replayed, Tested};
+use sql_check::{Progress, Verdict};
 use text::{clip_middle, clip_to, counted, one_line};
 
+pub use self::violation::{violation, violation_of_run};
 use crate::FileResult;
 
 const CHANGED_TABLES: &str = "Final rows of the tables that changed";
@@ -24,14 +24,9 @@ const RECIPES: &str = "http://127.0.0.1:3000/recipes";
 /// The address of a scene on the same server, up to the scene's name.
 pub const SCENE: &str = "http://127.0.0.1:3000/dashboard?scene=";
 const PREEMPTION: &str = "A preemption is a switch away from a session that could have gone on.";
-/// The names of the invariants that the reader has not written.
-const BUILT_IN: [&str; 5] =
-    [SERIAL_INVARIANT, STATUSES_INVARIANT, STATUS_INVARIANT, EXIT_INVARIANT, STUCK_INVARIANT];
 /// Characters that are kept at each end of a long step. An ORM lists all columns before the condition and the values.
 const STEP_ENDS: (usize, usize) = (160, 400);
 const DOUBT_CHARACTERS_MAX: usize = 600;
-/// Characters of a list of names.
-const NAMES_CHARACTERS_MAX: usize = 200;
 
 /// How much a report shows, and what its last line needs.
 #[derive(Debug, Clone, Copy, Default)]
@@ -68,7 +63,6 @@ pub fn word(verdict: Verdict) -> &'static str {
 /// What follows the verdict in the first line.
 pub fn headline(tested: &Tested) -> String {
     let mut result = result(tested);
-    result.extend(tested.waited_ms.map(|waited| format!(", even after {} s", waited as f64 / 1_000.0)));
     result.extend(tested.caveats.iter().map(|caveat| format!(" {caveat}")));
     match tested.connections_unwatched && tested.report.counterexample.is_empty() {
         true => format!("{result} Connections to other servers were not watched."),
@@ -83,9 +77,10 @@ fn result(tested: &Tested) -> String {
         [] => String::new(),
         names => format!(", assuming {}", names.join(" and ")),
     };
+    let broken_name = || violation(tested).map(|violation| violation.name).unwrap_or_default();
     match (report.verdict, &tested.report.unfinished) {
-        (Verdict::Broken, _) => violation(tested),
-        _ if !tested.is_confirmed => format!("unconfirmed: {}", violation(tested)),
+        (Verdict::Broken, _) => broken_name(),
+        _ if !tested.is_confirmed => format!("unconfirmed: {}", broken_name()),
         (Verdict::Holds, _) if tested.replay.is_some() => {
             format!("no violation in this one run{assumed}. No other order was tried.")
         }
@@ -112,22 +107,18 @@ fn result(tested: &Tested) -> String {
     }
 }
 
-/// The wrong value and the anomaly, or else the broken invariants.
-pub fn violation(tested: &Tested) -> String {
-    match &tested.details.summary {
-        Some(Summary { headline, anomaly: Some(anomaly), .. }) => format!("{headline} ({anomaly})"),
-        Some(summary) => summary.headline.clone(),
-        None => Vec::from_iter(tested.report.broken_invariants.iter().map(|name| finding(name))).join("; "),
-    }
-}
-
-/// The lines that follow the first if there is a violation: at most five, and one for a doubt.
+/// The lines that follow the first if there is a violation: the values, the cause and the fix.
 fn answer(tested: &Tested) -> Vec<String> {
-    let Some(summary) = &tested.details.summary else { return Vec::new() };
-    let mut lines = Vec::from_iter(leading_doubt(tested).into_iter().chain(summary.cause.clone()));
-    if lines.is_empty() {
+    let mut lines = Vec::new();
+    if let Some(violation) = violation(tested) {
+        lines.extend(violation.details().cloned());
+    }
+    let Some(summary) = &tested.details.summary else { return lines };
+    let reasons = Vec::from_iter(leading_doubt(tested).into_iter().chain(summary.cause.clone()));
+    if reasons.is_empty() {
         lines.push(NO_CAUSE.to_owned());
     }
+    lines.extend(reasons);
     lines.extend(summary.fix.as_ref().map(|fix| format!("Fix: {fix}")));
     lines.extend(
         summary
@@ -137,7 +128,6 @@ fn answer(tested: &Tested) -> Vec<String> {
     );
     let how = if summary.recipe.is_some() { "" } else { "run `interleave serve` and open " };
     lines.extend(summary.scene.as_ref().map(|name| format!("Scene: {how}{SCENE}{name}")));
-    lines.extend(own_invariants(tested));
     lines
 }
 
@@ -146,15 +136,6 @@ fn leading_doubt(tested: &Tested) -> Option<String> {
     tested.details.summary.as_ref().filter(|_| !tested.is_confirmed)?;
     let doubt = doubts(tested).into_iter().next()?;
     Some(clip_to(&one_line(&format!("See the test file's {doubt}")), DOUBT_CHARACTERS_MAX))
-}
-
-/// Names the broken invariants of the test file.
-pub fn own_invariants(tested: &Tested) -> Option<String> {
-    let names = tested.report.broken_invariants.iter().map(String::as_str);
-    let names: Vec<&str> = names.filter(|name| !BUILT_IN.contains(name)).collect();
-    let title = if names.len() == 1 { "Invariant" } else { "Invariants" };
-    (!names.is_empty())
-        .then(|| format!("{title}: {}", clip_to(&one_line(&names.join("; ")), NAMES_CHARACTERS_MAX)))
 }
 
 /// How to run the counterexample again.
@@ -177,18 +158,6 @@ fn shell_word(path: &str) -> String {
     let path = one_line(path);
     let is_plain = |letter: char| letter.is_alphanumeric() || "_-./+@".contains(letter);
     if path.chars().all(is_plain) { path } else { format!("'{}'", path.replace('\'', r"'\''")) }
-}
-
-/// A broken invariant's name. Ours are turned around, since the reader has not written them.
-fn finding(name: &str) -> &str {
-    match name {
-        SERIAL_INVARIANT => "no serial order gives these final rows",
-        STATUSES_INVARIANT => "no serial order gives these statuses",
-        STATUS_INVARIANT => "a request fails with a 5xx, or gets no response",
-        EXIT_INVARIANT => "the service exits",
-        STUCK_INVARIANT => "work is stuck",
-        own => own,
-    }
 }
 
 /// How far a replay or a search without a violation came.

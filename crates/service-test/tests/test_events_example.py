@@ -32,7 +32,7 @@ class Bugs(EventsCase):
     def test_billing_charges_twice_as_the_site_shows(self) -> None:
         report = self.assert_found("double-charge", "Ann is charged at most once", "handled-twice", "inbox")
         self.assertEqual(rows(report, "accounts"), [["ann", "98", "0"]])
-        drawn = {field: report[field] for field in ("summary", "changes")}
+        drawn = {field: report[field] for field in ("broken_invariants", "summary", "changes")}
         if os.environ.get("INSTA_UPDATE") == "always":
             SAVED_REPORT.write_text(json.dumps(drawn, indent=1, ensure_ascii=False, sort_keys=True) + "\n")
         self.maxDiff = None

@@ -14,13 +14,14 @@ use std::collections::BTreeSet;
 
 use self::activity::Activity;
 pub(crate) use self::errors::{DEADLOCKS, run_sessions};
-use self::judge::{DEADLOCK_INVARIANT, Judge, Judged};
+use self::judge::{Judge, Judged};
 pub(crate) use self::observed::{Finished, Observed, Wanted, statement_of};
 use super::failure::clip;
 use super::harness::Harness;
 use super::run::defaults::Defaults;
 use super::{
-    ERROR_INVARIANT, Ending, ErrorCount, Failure, Interleaving, Options, Played, ScriptError, Verdict,
+    DEADLOCK_INVARIANT, ERROR_INVARIANT, Ending, ErrorCount, Failure, Interleaving, Options, Played,
+    ScriptError, Verdict,
 };
 
 /// After the first counterexample, this many more runs look for a shorter one.

@@ -53,9 +53,10 @@ mod value;
 mod worker;
 
 pub use check_report::{
-    Cause, CauseKind, Database, ERROR_INVARIANT, Ending, ErrorCount, ErrorExample, Explanation, Interleaving,
-    InvariantResult, InvariantValue, Played, Progress, Report, SERIAL_INVARIANT, SerialOrders, Step,
-    StepError, Table, Unfinished, Verdict, is_folded, is_serial, text,
+    BrokenInvariant, Cause, CauseKind, DEADLOCK_INVARIANT, Database, ERROR_INVARIANT, Ending, ErrorCount,
+    ErrorExample, Explanation, Interleaving, InvariantResult, InvariantValue, Played, Progress, Report,
+    SERIAL_INVARIANT, SerialOrders, Step, StepError, Table, Unfinished, Verdict, Violation, is_folded,
+    is_serial, text,
 };
 pub use failure::{Failure, ScriptError};
 pub use journal::{Journal, Replay};

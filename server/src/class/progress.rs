@@ -13,7 +13,7 @@ use model::journal::wire::ViewState;
 use model::shop::incidents::Incident;
 use model::teaching::challenge::{ChallengeResult, struck};
 use serde::Deserialize;
-use sql_check::Table;
+use sql_check::{Table, Violation};
 use text::clip;
 
 use super::activity::{Activity, CHALLENGES, EXERCISES, INCIDENTS};
@@ -289,17 +289,29 @@ fn bars(guests: &[GuestStatus]) -> AnyView {
 
 /// An attempt's result, and its SQL beside its counterexample.
 fn attempt_view(Attempt { sql, graded, .. }: &Attempt) -> AnyView {
+    let found = graded.counterexample.as_ref();
+    let violation = found.and_then(|found| {
+        Some(Violation {
+            name: found.invariant.clone()?,
+            values: found.wrong_value.clone(),
+            also_broken: None,
+        })
+    });
     let (kind, title) = match graded.mark {
         Mark::Right => ("holds", "Solved"),
+        Mark::Wrong if violation.is_some() => ("broken", "Still broken"),
         Mark::Wrong => ("broken", "Not solved"),
         Mark::Undecided => ("undecided", "Undecided"),
     };
-    let found = graded.counterexample.as_ref();
-    let value = found.and_then(|found| found.wrong_value.clone());
     let cause = found.and_then(|found| found.cause.as_ref());
-    let sentences = [&graded.summary].into_iter().chain(cause.map(|cause| &cause.sentence));
+    let mut sentences = vec![&graded.summary];
+    if violation.is_none() {
+        sentences.extend(found.and_then(|found| found.wrong_value.as_ref()));
+    }
+    sentences.extend(cause.map(|cause| &cause.sentence));
+    sentences.retain(|sentence| !sentence.is_empty());
     let content: Vec<AnyView> =
-        sentences.map(|sentence| view! { <p>{with_code(sentence)}</p> }.into_any()).collect();
+        sentences.into_iter().map(|sentence| view! { <p>{with_code(sentence)}</p> }.into_any()).collect();
     let trace = found.map(|found| Trace::of_exercise(&found.sessions, &found.steps, cause).folded());
     let rows = found.map(|found| {
         let grid =
@@ -311,7 +323,7 @@ fn attempt_view(Attempt { sql, graded, .. }: &Attempt) -> AnyView {
     let (trace, program) = (trace.unwrap_or_default(), Some(Program::of("attempt-sql", sql)));
     view! {
         <div class="attempt" data-testid="attempt">
-            <Headline testid="attempt-verdict" kind title value content />
+            <Headline testid="attempt-verdict" kind title violation content />
             <StepView trace label="Counterexample" testid="attempt-steps" program rows />
             {more}
         </div>

@@ -8,6 +8,8 @@ mod summary;
 use std::path::Path;
 use std::time::Duration;
 
+use app::pictures::share::Story;
+use app::playground::story;
 use indicatif::ProgressBar;
 pub(super) use journal::{is_journal, judge, replay};
 use sql_check::limits::FILE_BYTES_MAX;
@@ -15,13 +17,75 @@ use sql_check::{Checked, Format, Options, Progress, Script, Verdict};
 
 use super::arguments::{CheckArguments, StatementArguments};
 use super::exit::{Exit, Failure};
-use super::{output, say, say_to_programs, shown, signals};
+use super::output::{self, Kind};
+use super::{markdown, say, say_to_programs, shown, signals, temporary, warn};
 use crate::support::engines::Engines;
 
 const SPINNER_TICK: Duration = Duration::from_millis(120);
 
-pub(super) async fn check(arguments: CheckArguments) -> Result<Exit, Failure> {
-    let (path, engines) = (&arguments.script, Engines::read(&arguments.engines.engine)?);
+pub(super) async fn check(mut arguments: CheckArguments) -> Result<Exit, Failure> {
+    check_destinations(&arguments)?;
+    let checked = search_on_server(&mut arguments).await;
+    let mut unwritten = Vec::new();
+    match &checked {
+        Ok(Checked { report, .. }) if arguments.json => {
+            say_to_programs(&format!("{:#}\n", serde_json::json!(report)))
+        }
+        Ok(Checked { report, .. }) => say(&summary::of_check(report)),
+        Err(failure) => warn(&failure.sentence),
+    }
+    if let (Some(path), Ok(Checked { journal: Some(journal), .. })) = (&arguments.journal, &checked) {
+        unwritten.extend(Kind::ScriptJournal.write(path, &journal.to_lines()).err());
+    }
+    if let Some(path) = &arguments.markdown {
+        let story = markdown::with_file(story_of(&checked), &shown(&arguments.script));
+        let text = markdown::document(markdown::CHECK_MARK, &[story]);
+        unwritten.extend(Kind::CheckMarkdown.write(path, &text).err());
+    }
+    unwritten.iter().for_each(|failure| warn(&failure.sentence));
+    Ok(match checked.map(|checked| checked.report.verdict) {
+        _ if !unwritten.is_empty() => Exit::Unwritten,
+        Ok(Verdict::Holds) => Exit::Fine,
+        Ok(Verdict::Broken) => Exit::Not,
+        Ok(Verdict::Undecided) => Exit::Undecided,
+        Err(failure) => failure.exit,
+    })
+}
+
+/// Refuses before the search what would fail, or destroy another file, after it.
+fn check_destinations(arguments: &CheckArguments) -> Result<(), Failure> {
+    if let Some(path) = &arguments.journal {
+        output::claim("--journal", path, Kind::ScriptJournal)?;
+    }
+    let Some(path) = &arguments.markdown else { return Ok(()) };
+    output::claim("--markdown", path, Kind::CheckMarkdown)?;
+    if arguments.journal.iter().chain([&arguments.script]).any(|other| output::is_same_file(other, path)) {
+        return Err(Failure::usage(format!(
+            "--markdown {} would overwrite the script or its journal.",
+            shown(path)
+        )));
+    }
+    Ok(())
+}
+
+fn story_of(checked: &Result<Checked, Failure>) -> Story {
+    match checked {
+        Ok(checked) => story::of_report(checked.report.clone()),
+        Err(failure) => markdown::no_result(&failure.sentence),
+    }
+}
+
+/// Searches beside the temporary PostgreSQL that the flags ask for, if any.
+async fn search_on_server(arguments: &mut CheckArguments) -> Result<Checked, Failure> {
+    let server = temporary::provide(&mut arguments.engines).await?;
+    let checked = search(arguments).await;
+    temporary::remove(server).await;
+    checked
+}
+
+async fn search(arguments: &CheckArguments) -> Result<Checked, Failure> {
+    let path = &arguments.script;
+    let engines = Engines::read(&arguments.engines.engine)?;
     let text = read(path)?;
     let is_spec = path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("spec"));
     let format = if is_spec { Format::Spec } else { Format::of(&text) };
@@ -40,9 +104,6 @@ pub(super) async fn check(arguments: CheckArguments) -> Result<Exit, Failure> {
         Format::Spec | Format::Sql => Script::parse_file(&text, store, |name| include(path, name)),
     };
     let script = script.map_err(|error| fail(error.into()))?;
-    if let Some(journal) = &arguments.journal {
-        output::claim("--journal", journal, output::Kind::ScriptJournal)?;
-    }
     let options = Options {
         untrusted: arguments.untrusted,
         reduce: !arguments.no_reduce,
@@ -60,21 +121,7 @@ pub(super) async fn check(arguments: CheckArguments) -> Result<Exit, Failure> {
     let on_progress = move |progress| shown_on.set_message(describe(progress));
     let checked = sql_check::check(&script, &options, on_progress).await;
     spinner.finish_and_clear();
-    let Checked { report, journal } = checked.map_err(fail)?;
-    if arguments.json {
-        say_to_programs(&format!("{:#}\n", serde_json::json!(report)));
-    } else {
-        say(&summary::of_check(&report));
-    }
-    if let (Some(path), Some(journal)) = (&arguments.journal, journal) {
-        std::fs::write(path, journal.to_lines())
-            .map_err(|error| output::Kind::ScriptJournal.unwritten(path, &error))?;
-    }
-    Ok(match report.verdict {
-        Verdict::Holds => Exit::Fine,
-        Verdict::Broken => Exit::Not,
-        Verdict::Undecided => Exit::Undecided,
-    })
+    checked.map_err(fail)
 }
 
 /// Reads a script or a spec.

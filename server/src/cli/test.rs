@@ -6,6 +6,7 @@ mod init;
 mod load;
 mod progress;
 mod reports;
+mod story;
 mod ui;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -7,13 +7,14 @@ use leptos::prelude::*;
 use super::state::Exercise;
 use super::{fixing, given};
 use crate::learn::exercises;
+use crate::pictures::share;
 use crate::pictures::step_view::{Program, StepView, Trace};
 use crate::pictures::timeline::{Timeline, TimelineView};
 use crate::platform::browser;
 use crate::platform::reactive::{flag, text};
 use crate::playground::results::{self, Banner};
 use crate::playground::shown::Shown;
-use crate::playground::{labels, manual, trace};
+use crate::playground::{labels, manual, story, trace};
 use crate::ui::widgets::Button;
 
 const HOW_TO_STEP: &str = "Each press runs that session's next statement. A write outside a transaction takes a \
@@ -80,9 +81,8 @@ pub fn Breaking(page: Exercise, about: StoredValue<About>) -> impl IntoView {
 /// None while a session can still move.
 fn banner(played: &Shown) -> Option<Banner> {
     Some(match played.verdict? {
-        Verdict::Broken => Banner { title: "You broke it", ..manual::banner(played) },
         Verdict::Holds => Banner::new("held", "This order holds", vec![HELD_ADVICE.to_owned()]),
-        Verdict::Undecided => manual::banner(played),
+        Verdict::Broken | Verdict::Undecided => manual::banner(played),
     })
 }
 
@@ -145,5 +145,9 @@ fn Controls(page: Exercise) -> impl IntoView {
         let is_broken = page.played.get()?.verdict == Some(Verdict::Broken);
         is_broken.then(|| Button::new("exercise-go-fix", "Now fix it").primary().on_press(go))
     };
-    view! { <div class="sql-row">{undo}{restart}{next}</div> }
+    let has_steps =
+        Memo::new(move |_| page.played.get().is_some_and(|played| !played.interleaving.steps.is_empty()));
+    let tell = move || page.played.get().map(|played| story::of_exercise(&played)).unwrap_or_default();
+    let share = move || has_steps.get().then(|| share::control(tell));
+    view! { <div class="sql-row sql-trace-head"><div class="sql-row">{undo}{restart}{next}</div>{share}</div> }
 }

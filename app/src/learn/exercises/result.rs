@@ -1,7 +1,7 @@
 //! Shows the result of an attempt: a counterexample, the reasons for an undecided check, or the right answers.
 
+use check_report::Verdict;
 use check_report::exercise::{About, Grade, State, TitledSql};
-use check_report::{ERROR_INVARIANT, Verdict};
 use leptos::prelude::*;
 
 use super::given;
@@ -10,11 +10,12 @@ use crate::client::transport::Failure;
 use crate::learn::exercises;
 use crate::learn::path::{Kind, links};
 use crate::learn::subject::{self, Page, Subject};
-use crate::pictures::step_view::{self, Headline, StepView, Trace, plain_wrong_value};
+use crate::pictures::share;
+use crate::pictures::step_view::{Headline, StepView, Trace};
 use crate::pictures::timeline::{Timeline, TimelineView};
 use crate::playground::labels::{self, interleavings};
-use crate::playground::notes;
 use crate::playground::shown::Shown;
+use crate::playground::{notes, story};
 use crate::reference::recipes;
 use crate::ui::units::count;
 
@@ -112,9 +113,6 @@ fn of_grade(grade: &Grade, states: usize) -> AnyView {
         let sentences = [UNDECIDED_NOTE.to_owned()].into_iter().chain(reason).chain(doubts).chain([state]);
         return banner("undecided", "Undecided, so not solved", sentences.collect());
     }
-    let names: Vec<String> =
-        report.broken_invariants.iter().filter(|name| *name != ERROR_INVARIANT).cloned().collect();
-    let violated = (!names.is_empty()).then(|| step_view::expected(&names));
     let cause = report
         .explanation
         .as_ref()
@@ -124,16 +122,13 @@ fn of_grade(grade: &Grade, states: usize) -> AnyView {
         let last = report.counterexample.iter().rfind(|step| step.session == *session)?;
         Some(failed(session, &last.error.as_ref()?.message))
     });
-    let mut sentences: Vec<String> = violated.into_iter().chain(cause).chain(errors.take(1)).collect();
-    if sentences.is_empty() {
-        sentences.push(labels::ERROR_BROKEN.to_owned());
-    }
+    let mut sentences: Vec<String> = cause.into_iter().chain(errors.take(1)).collect();
     if grade.has_late_begin {
         sentences.push(LATE_BEGIN.to_owned());
     }
-    let value = report.explanation.as_ref().and_then(|explanation| plain_wrong_value(&names, explanation));
+    let violation = report.violation();
     let content = paragraphs(&sentences);
-    view! { <Headline testid=VERDICT kind="broken" title="Not fixed yet" value content /> }.into_any()
+    view! { <Headline testid=VERDICT kind="broken" title="Still broken" violation content /> }.into_any()
 }
 
 fn counterexample(grade: &Grade) -> AnyView {
@@ -144,6 +139,13 @@ fn counterexample(grade: &Grade) -> AnyView {
     let trace = Trace::of_exercise(&shown.sessions, &shown.interleaving.steps, shown.cause());
     let timeline = Timeline::of_script(&trace, &shown.interleaving.steps);
     let (timeline, trace) = (timeline.map(|timeline| view! { <TimelineView timeline /> }), trace.folded());
+    let final_rows = shown.rows();
+    let starting_state = in_state(&grade.state.name);
+    let share = share::control(move || {
+        let mut story = story::of_exercise(&shown);
+        story.notes.push(starting_state.clone());
+        story
+    });
     let State { name, rows, requests, .. } = grade.state.clone();
     let requests = requests.into_iter().filter(|request| !request.inputs.is_empty());
     let requests =
@@ -152,9 +154,9 @@ fn counterexample(grade: &Grade) -> AnyView {
         <h3>"Starting state"": "{name}</h3>
         {(!rows.is_empty()).then(|| given::code(&rows))}
         <ul class="exercise-requests">{requests.collect_view()}</ul>
-        <h3>{COUNTEREXAMPLE}</h3>
+        <div class="sql-row sql-trace-head"><h3>{COUNTEREXAMPLE}</h3>{share}</div>
         {timeline}
-        <StepView trace label=COUNTEREXAMPLE testid="sql-lanes" rows=shown.rows() />
+        <StepView trace label=COUNTEREXAMPLE testid="sql-lanes" rows=final_rows />
     }
     .into_any()
 }

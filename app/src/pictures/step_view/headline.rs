@@ -1,6 +1,6 @@
-//! Shows the verdict above the steps. After a violation its title has the wrong value.
+//! Shows the verdict above the steps. After a violation its title names the invariant, and the values follow.
 
-use check_report::Explanation;
+use check_report::Violation;
 use leptos::prelude::*;
 
 use crate::platform::reactive::Each;
@@ -16,31 +16,38 @@ pub fn Headline(
     #[prop(optional_no_strip)]
     tone: Option<&'static str>,
     /// The verdict in a few words.
-    title: &'static str,
-    /// The result of [`wrong_value`].
+    #[prop(into)]
+    title: String,
+    /// What the run has broken.
     #[prop(optional_no_strip)]
-    value: Option<String>,
-    /// The paragraphs below the title.
+    violation: Option<Violation>,
+    /// The paragraphs below the title and the values.
     content: Vec<AnyView>,
 ) -> impl IntoView {
-    let title = value.map_or_else(|| title.to_owned(), |value| headline(title, &value));
+    let title = headline(&title, violation.as_ref());
+    let details = violation.map(|Violation { values, also_broken, .. }| {
+        let values = values.map(
+            |values| view! { <p class="sql-values" data-testid="verdict-values">{with_code(&values)}</p> },
+        );
+        let also_broken = also_broken.map(|sentence| view! { <p>{with_code(&sentence)}</p> });
+        view! { {values}{also_broken} }.into_any()
+    });
     view! {
         <div class="sql-verdict" data-testid=testid data-verdict=kind data-tone=tone>
             <h2>{with_code(&title)}</h2>
+            {details}
             {content}
         </div>
     }
     .into_any()
 }
 
-/// What the first of the broken invariants found, if its query shows that. Code stands between backticks.
-pub fn wrong_value(broken_invariants: &[String], explanation: &Explanation) -> Option<String> {
-    broken_invariants.iter().find_map(|name| explanation.value_of(name)).map(wrong_value_text)
-}
-
-/// As [`wrong_value`], without the subquery behind the expected value.
-pub fn plain_wrong_value(broken_invariants: &[String], explanation: &Explanation) -> Option<String> {
-    wrong_value(broken_invariants, explanation).map(|found| without_queries(&found))
+/// A verdict with the name of the broken invariant, such as "Broken: Ann gets one e-mail".
+pub fn headline(title: &str, violation: Option<&Violation>) -> String {
+    match violation {
+        Some(violation) => format!("{title}: {}", violation.name),
+        None => title.to_owned(),
+    }
 }
 
 /// Shows what stands between backticks as code. A text with an odd number of them stays as it is.
@@ -52,25 +59,4 @@ pub fn with_code(text: &str) -> Vec<AnyView> {
         if index.is_multiple_of(2) { part.into_any() } else { view! { <code>{part}</code> }.into_any() }
     };
     parts.into_iter().enumerate().filter(|(_, part)| !part.is_empty()).map(part).each()
-}
-
-/// An invariant's values without the subquery behind the expected one, which is too long for a headline.
-/// The subquery behind the found value stays, because nothing else says what was counted.
-fn without_queries(found: &str) -> String {
-    let is_query = |code: &str| code.to_lowercase().replace(' ', "").contains("(select");
-    let mut plain = found.to_owned();
-    for code in found.split('`').skip(1).step_by(2).filter(|code| is_query(code)) {
-        plain = plain.replace(&format!(" (`{code}`)"), "");
-    }
-    plain
-}
-
-/// A verdict with its wrong value.
-fn headline(title: &str, value: &str) -> String {
-    format!("{title}: {value}")
-}
-
-/// The values of a broken invariant, without the words that join them to its name.
-fn wrong_value_text(found: &str) -> String {
-    found.strip_prefix("it found ").unwrap_or(found).to_owned()
 }

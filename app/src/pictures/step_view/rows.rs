@@ -5,6 +5,7 @@ use leptos::prelude::*;
 
 use super::headline::with_code;
 use super::trace::value;
+use crate::pictures::share::WrongRows;
 use crate::platform::reactive::Each;
 
 /// Rows of a table that are shown.
@@ -54,6 +55,15 @@ pub struct Cell {
 }
 
 impl Cell {
+    fn text(&self) -> String {
+        match (&self.old, &self.new) {
+            (Some(old), Some(new)) if old != new => format!("{old} \u{2192} {new}"),
+            (_, Some(new)) => new.clone(),
+            (Some(old), None) => format!("{old} (deleted)"),
+            (None, None) => String::new(),
+        }
+    }
+
     fn view(self) -> AnyView {
         match (self.old, self.new) {
             (Some(old), Some(new)) if old == new => view! { <td>{new}</td> }.into_any(),
@@ -121,6 +131,13 @@ impl Grid {
             </div>
         }
         .into_any()
+    }
+}
+
+impl From<&Grid> for WrongRows {
+    fn from(grid: &Grid) -> Self {
+        let rows = grid.rows.iter().map(|row| row.iter().map(Cell::text).collect()).collect();
+        Self { table: grid.name.clone(), columns: grid.columns.clone(), rows }
     }
 }
 

@@ -3,19 +3,26 @@
 //! `double-charge.json` has the fields of `--json` that are drawn. `crates/service-test/tests/test_events_example.py` runs
 //! the example, and fails if the report is another.
 
+mod chips;
+
+use check_report::Violation;
 use leptos::prelude::*;
 use serde::Deserialize;
 
+use crate::pictures::share::{self, Story};
 use crate::pictures::step_view::{Cell, Grid, Headline, Kind, Line, Rows, StepView, Trace, with_code};
-use crate::playground::labels;
+use crate::playground::{labels, story};
 use crate::reference::recipes;
 
 const RECIPE: &str = "Open the recipe";
+
+const ENGINES: [&str; 2] = ["PostgreSQL", "a stand-in for Kafka"];
 
 const SAVED: &str = include_str!("double-charge.json");
 
 #[derive(Deserialize)]
 struct Report {
+    broken_invariants: Vec<String>,
     summary: Summary,
     /// For each step, the rows that it changed.
     changes: Vec<Vec<ChangedRow>>,
@@ -59,13 +66,42 @@ struct ChangedCell {
     new: Option<String>,
 }
 
+impl Report {
+    fn trace(&self) -> Trace {
+        let lines = self.summary.lines.iter().map(|summarised| line(summarised, &self.changes)).collect();
+        Trace { lanes: self.summary.lanes.clone(), lines, ..Trace::default() }
+    }
+
+    fn story(&self) -> Story {
+        let summary = &self.summary;
+        Story {
+            timeline: chips::timeline(self),
+            notes: summary.notes.clone(),
+            cause: vec![summary.cause.clone()],
+            fix: vec![summary.fix.clone()],
+            wrong_rows: summary.rows.iter().map(|row| (&grid(row)).into()).collect(),
+            engines: ENGINES.map(str::to_owned).into(),
+            ..story::opening(share::Verdict::Broken, labels::BROKEN, Some(&self.violation()))
+        }
+    }
+
+    fn violation(&self) -> Violation {
+        let Summary { headline, anomaly, .. } = &self.summary;
+        Violation {
+            name: self.broken_invariants.join("; "),
+            values: Some(format!("{headline} ({anomaly})")),
+            also_broken: None,
+        }
+    }
+}
+
 /// Renders only the verdict, with a link to its fix.
 pub(crate) fn verdict() -> AnyView {
-    let Ok(Report { summary, .. }) = serde_json::from_str(SAVED) else { return ().into_any() };
+    let Ok(report) = serde_json::from_str::<Report>(SAVED) else { return ().into_any() };
     view! {
         <p class="quiet" data-testid="report-verdict">
-            {with_code(&example(&summary.headline, &summary.anomaly))}" "
-            <a href=format!("{}/{}", recipes::PAGE, summary.recipe) data-testid="report-recipe">{RECIPE}</a>
+            {with_code(&example(&report.violation()))}" "
+            <a href=format!("{}/{}", recipes::PAGE, report.summary.recipe) data-testid="report-recipe">{RECIPE}</a>
         </p>
     }
     .into_any()
@@ -74,14 +110,15 @@ pub(crate) fn verdict() -> AnyView {
 /// Renders the command, the verdict with its cause and fix, and the steps.
 pub(crate) fn show() -> AnyView {
     // A unit test reads the file too, so a build that passes its tests always has a report.
-    let Ok(Report { summary, changes }) = serde_json::from_str(SAVED) else { return ().into_any() };
-    let mut trace = Trace { lanes: summary.lanes, ..Trace::default() };
-    trace.lines.extend(summary.lines.into_iter().map(|summarised| line(summarised, &changes)));
+    let Ok(report) = serde_json::from_str::<Report>(SAVED) else { return ().into_any() };
+    let share = share::prepared(&report.story());
+    let violation = Some(report.violation());
+    let trace = report.trace();
+    let summary = report.summary;
     let mut rows =
         Rows::new("report-rows", "What changed".to_owned(), summary.rows.iter().map(grid).collect());
     rows.notes = summary.notes;
 
-    let value = Some(finding(&summary.headline, &summary.anomaly));
     let recipe = format!("{}/{}", recipes::PAGE, summary.recipe);
     let content = vec![
         view! { <p class="sql-cause">{with_code(&summary.cause)}</p> }.into_any(),
@@ -91,17 +128,18 @@ pub(crate) fn show() -> AnyView {
     view! {
         <div class="saved-report" data-testid="saved-report">
             <pre class="command"><code>"interleave test double-charge.toml --engine postgres=temporary"</code></pre>
-            <Headline testid="report-verdict" kind="broken" title="Broken" value content />
+            <Headline testid="report-verdict" kind="broken" title=labels::BROKEN violation content />
+            <div class="sql-row sql-trace-head"><h3>"The steps that matter"</h3>{share}</div>
             <StepView trace label=labels::STEPS testid="report-steps" rows=Some(rows) />
         </div>
     }
     .into_any()
 }
 
-fn line(summarised: SummaryLine, changes: &[Vec<ChangedRow>]) -> Line {
+fn line(summarised: &SummaryLine, changes: &[Vec<ChangedRow>]) -> Line {
     let lane = Some(summarised.lane);
     let Some(step) = summarised.step else {
-        return Line { lane, kind: Kind::Folded, sentence: Some(summarised.text), ..Line::default() };
+        return Line { lane, kind: Kind::Folded, sentence: Some(summarised.text.clone()), ..Line::default() };
     };
     let kind = match summarised.kind.as_deref() {
         Some("request") => Kind::Request,
@@ -116,12 +154,12 @@ fn line(summarised: SummaryLine, changes: &[Vec<ChangedRow>]) -> Line {
         lane,
         kind,
         number: (step + 1).to_string(),
-        results: summarised.outcome.into_iter().collect(),
+        results: summarised.outcome.iter().cloned().collect(),
         changes: cells.filter_map(update).collect(),
         is_cause: summarised.is_marked,
         ..Line::default()
     };
-    line.set_text(summarised.text);
+    line.set_text(summarised.text.clone());
     line
 }
 
@@ -136,11 +174,6 @@ fn grid(row: &ChangedRow) -> Grid {
     }
 }
 
-/// The wrong value, with the name of the anomaly.
-fn finding(headline: &str, anomaly: &str) -> String {
-    format!("{headline} ({anomaly})")
-}
-
 fn fix_text(sentence: &str) -> String {
     format!("Fix: {sentence}")
 }
@@ -151,8 +184,8 @@ fn update_text(column: &str, old: &str, new: &str) -> String {
 }
 
 /// The saved report's finding in one line, for the home page.
-fn example(headline: &str, anomaly: &str) -> String {
-    format!("In our example it finds: {}.", finding(headline, anomaly))
+fn example(Violation { name, values, .. }: &Violation) -> String {
+    format!("In our example it breaks \u{201c}{name}\u{201d}: {}.", values.as_deref().unwrap_or_default())
 }
 
 #[cfg(test)]

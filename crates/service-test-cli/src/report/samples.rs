@@ -79,6 +79,7 @@ pub(crate) fn lost_update() -> Tested {
         "recipe": fix["recipe"], "scene": "lost-update",
         "lanes": ["ann", "bob"], "lines": lines, "rows": [row("allocated", Some("2"))], "notes": [],
     }));
+    tested.details.summary.as_mut().unwrap().values = Some("`allocated` is 1, expected 2".into());
     let report = &mut tested.report;
     report.verdict = Verdict::Broken;
     report.broken_invariants = vec!["every sold lamp is allocated".into()];
@@ -100,7 +101,11 @@ pub(crate) fn largest(text: &str) -> Tested {
     summary.notes = vec![text.to_owned(); 3];
     tested.warnings = vec![text.to_owned(); 20];
     tested.report.doubts = vec![ScriptError { line: 1, column: 1, message: text.into() }; 20];
-    tested.report.broken_invariants.extend([STATUS_INVARIANT.to_owned(), text.to_owned()]);
+    for name in [STATUS_INVARIANT, text] {
+        tested.report.broken_invariants.push(name.to_owned());
+        let result = from_json(json!({ "name": name, "returned": text }));
+        tested.report.ending.as_mut().unwrap().invariants.push(result);
+    }
     tested.details.output = from_json(json!([{ "process": "ann", "text": format!("{text}\n").repeat(100) }]));
     tested
 }

@@ -5,12 +5,12 @@ use service_test::{
 };
 use text::{clip_to, counted, one_line};
 
-use super::{coverage, doubts, effort, lanes, leading_doubt, remarks, without_colours};
+use super::{answer, coverage, doubts, effort, lanes, leading_doubt, remarks, without_colours};
 
 /// Lines of the whole report.
 pub(super) const LINES_MAX: usize = 60;
-/// Of those, the answer at the top and the command at the end.
-const OUTER_LINES: usize = 7;
+/// Of those, the headline at the top and the command at the end.
+const OUTER_LINES: usize = 2;
 const REMARKS_MAX: usize = 5;
 const REMARK_CHARACTERS_MAX: usize = 600;
 /// The last lines of a failed process's output.
@@ -27,7 +27,7 @@ pub(super) fn body(tested: &Tested, summary: &Summary) -> String {
     let mut sections = vec![changes.collect(), output(tested), last];
     sections.retain(|section: &Vec<String>| !section.is_empty());
     // An empty line comes before each section, and before the lanes.
-    let outer = OUTER_LINES + usize::from(summary.cause.is_some() && leading_doubt(tested).is_some());
+    let outer = OUTER_LINES + answer(tested).len();
     let taken = outer + 1 + sections.iter().map(|section| section.len() + 1).sum::<usize>();
     sections.insert(0, lanes::rows(summary, LINES_MAX.saturating_sub(taken)));
     let text_of = |section: &Vec<String>| -> String {

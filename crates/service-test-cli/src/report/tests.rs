@@ -1,6 +1,7 @@
 //! Renders reports from their JSON.
 
 use serde_json::json;
+use service_test::{STATUS_INVARIANT, STUCK_INVARIANT};
 use sql_check::{ScriptError, Unfinished};
 
 use super::samples::{CAUSE, from_json, holds, largest, lost_update};
@@ -12,10 +13,10 @@ const STYLE: Style = Style { verbose: false, file: "stock.toml", saved_to: Some(
 fn violation_is_answered_in_six_lines_and_ends_with_its_replay() {
     let text = super::text(&lost_update(), &STYLE);
     let lines: Vec<&str> = text.lines().collect();
-    assert_eq!(lines[..2], ["broken: `allocated` is 1, expected 2 (lost update)", CAUSE], "{text}");
-    assert!(lines[2].starts_with("Fix: ") && lines[3].ends_with("/recipes/row-locks"), "{text}");
-    assert!(lines[4].ends_with("/dashboard?scene=lost-update"), "{text}");
-    assert!(lines[5].ends_with("every sold lamp is allocated"), "{text}");
+    let values = "`allocated` is 1, expected 2 (lost update)";
+    assert_eq!(lines[..3], ["broken: every sold lamp is allocated", values, CAUSE], "{text}");
+    assert!(lines[3].starts_with("Fix: ") && lines[4].ends_with("/recipes/row-locks"), "{text}");
+    assert!(lines[5].ends_with("/dashboard?scene=lost-update"), "{text}");
     assert!(lines.iter().any(|line| line.matches("… 41 statements").count() == 2), "{text}");
     assert_eq!(lines.iter().filter(|line| line.starts_with(" ▶")).count(), 4, "{text}");
     assert_eq!(["→ allocated = 0", "(shop/stock.ts:41)"].map(|part| text.matches(part).count()), [2, 2]);
@@ -32,6 +33,49 @@ fn violation_is_answered_in_six_lines_and_ends_with_its_replay() {
     assert!(unsaved.lines().last().unwrap().contains("'my shop.toml' --save"), "{unsaved}");
     let verbose = super::text(&lost_update(), &Style { verbose: true, ..STYLE });
     assert_eq!((text.matches("from product").count(), verbose.matches("from product").count()), (0, 82));
+}
+
+/// The first lines of a report whose run has these results, and whose summary has these values of the first.
+fn first_lines(results: serde_json::Value, values: Option<&str>) -> Vec<String> {
+    let mut tested = lost_update();
+    tested.report.ending = from_json(json!({ "invariants": results, "tables": [] }));
+    tested.details.summary.as_mut().unwrap().values = values.map(str::to_owned);
+    super::text(&tested, &STYLE).lines().take_while(|line| *line != CAUSE).map(str::to_owned).collect()
+}
+
+#[test]
+fn built_in_invariant_says_what_went_wrong() {
+    let results = json!([{ "name": STATUS_INVARIANT, "returned": "500 in step 3" }]);
+    assert_eq!(
+        first_lines(results, Some("ann's `POST /` was answered with 500")),
+        [
+            "broken: a request fails with a 5xx, or gets no response",
+            "ann's `POST /` was answered with 500 (lost update)"
+        ]
+    );
+}
+
+#[test]
+fn own_invariant_is_the_headline_and_each_keeps_its_values() {
+    let results = json!([
+        { "name": STUCK_INVARIANT, "returned": "job 1 blocks the rows behind it" },
+        { "name": "Ann gets one e-mail", "returned": "no row" },
+    ]);
+    assert_eq!(
+        first_lines(results, Some("job 1 blocks the rows behind it")),
+        [
+            "broken: Ann gets one e-mail",
+            "Its query returned no row (lost update)",
+            "Also broken: work is stuck (job 1 blocks the rows behind it).",
+        ]
+    );
+}
+
+#[test]
+fn the_wait_for_late_work_follows_the_values() {
+    let tested = Tested { waited_ms: Some(2_500), ..lost_update() };
+    let text = super::text(&tested, &STYLE);
+    assert_eq!(text.lines().nth(1), Some("`allocated` is 1, expected 2 (lost update), even after 2.5 s"));
 }
 
 #[test]
@@ -66,7 +110,9 @@ fn unconfirmed_violation_is_undecided_and_shown() {
     tested.is_confirmed = false;
     let text = super::text(&tested, &STYLE);
     assert!(
-        text.starts_with("undecided: unconfirmed") && text.contains("is 1, expected 2") && text.contains('▶'),
+        text.starts_with("undecided: unconfirmed: every sold lamp is allocated\n")
+            && text.contains("is 1, expected 2")
+            && text.contains('▶'),
         "{text}"
     );
 }

@@ -11,6 +11,9 @@ use super::StepKind;
 pub struct Summary {
     /// A sentence that states the violation, with the wrong value if known. Code is in backticks.
     pub headline: String,
+    /// What `headline` says beyond the name of the first broken invariant.
+    #[serde(skip)]
+    pub values: Option<String>,
     /// The anomaly's name, such as `lost update`.
     pub anomaly: Option<String>,
     /// A sentence that gives the cause, or the order of arrival that works, or says that no race is needed.

@@ -11,11 +11,10 @@ use crate::harness::{Harness, glance, shorten};
 use crate::serial::{Serial, next_permutation};
 use crate::syntax::statement::Kind;
 use crate::{
-    Cause, ERROR_INVARIANT, Ending, Explanation, Failure, InvariantResult, InvariantValue, SerialOrders,
-    Table, Verdict,
+    Cause, DEADLOCK_INVARIANT, ERROR_INVARIANT, Ending, Explanation, Failure, InvariantResult,
+    InvariantValue, SerialOrders, Table, Verdict,
 };
 
-pub(crate) const DEADLOCK_INVARIANT: &str = "no transaction deadlocks";
 /// The serial orders that are tried in the place of a counterexample. These are all orders of three sessions.
 const SERIAL_TRIES_MAX: usize = 6;
 

@@ -1,7 +1,5 @@
 //! Holds what the room keeps of an attempt at an exercise: enough for the projector, and of limited size.
 
-use app::pictures::step_view::expected;
-use app::pictures::step_view::plain_wrong_value;
 use check_report::exercise::Grade;
 use serde::{Deserialize, Serialize};
 use sql_check::{Cause, Report, Step, StepError, Table, Verdict};
@@ -48,7 +46,7 @@ pub(crate) enum Mark {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Graded {
     pub mark: Mark,
-    /// The result in a sentence. Code stands between backticks.
+    /// The result in a sentence, or what a counterexample does not say, which may be nothing. Code stands between backticks.
     pub summary: String,
     #[serde(default)]
     pub counterexample: Option<Counterexample>,
@@ -57,6 +55,10 @@ pub(crate) struct Graded {
 /// The start of a run that breaks an invariant, and its ending.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Counterexample {
+    /// The name of the first broken invariant. Attempts that earlier releases stored have it only in their summary.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub invariant: Option<String>,
+    /// What that invariant found.
     pub wrong_value: Option<String>,
     pub sessions: Vec<String>,
     pub steps: Vec<Step>,
@@ -80,7 +82,10 @@ impl Graded {
                     format!("The invariants hold in every interleaving{}.", bound.unwrap_or_default()),
                 )
             }
-            Verdict::Broken => (Mark::Wrong, expected(&report.broken_invariants)),
+            Verdict::Broken => (
+                Mark::Wrong,
+                report.violation().and_then(|violation| violation.also_broken).unwrap_or_default(),
+            ),
             Verdict::Holds | Verdict::Undecided => {
                 let reason =
                     report.incomplete_reason.as_deref().unwrap_or("the check could not confirm this fix");
@@ -103,13 +108,14 @@ impl Counterexample {
         let written = |tables: &[Table]| {
             explanation.written(tables).into_iter().take(TABLES_MAX).map(small_table).collect()
         };
-        let value = plain_wrong_value(&report.broken_invariants, &explanation);
+        let violation = report.violation();
         let mut cause = explanation.cause.clone();
         if let Some(cause) = &mut cause {
             cause.sentence = clip_to(&cause.sentence, TEXT_CHARS_MAX);
         }
         Self {
-            wrong_value: value.map(|value| clip_to(&value, TEXT_CHARS_MAX)),
+            invariant: violation.as_ref().map(|violation| violation.name.clone()),
+            wrong_value: violation.and_then(|violation| violation.values),
             sessions: report.sessions.clone(),
             steps: report.counterexample.iter().take(STEPS_MAX).map(small_step).collect(),
             steps_left_out: report.counterexample.len().saturating_sub(STEPS_MAX),

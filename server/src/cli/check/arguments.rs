@@ -47,6 +47,9 @@ pub(crate) struct CheckArguments {
     /// Write the journal of the counterexample, or else of the first interleaving, to this file.
     #[arg(long, value_name = "FILE")]
     pub journal: Option<PathBuf>,
+    /// Write the result to this file as Markdown. A job's summary, such as $GITHUB_STEP_SUMMARY, keeps its text.
+    #[arg(long, value_name = "FILE")]
+    pub markdown: Option<PathBuf>,
     /// Run the script under a new login without privileges.
     #[arg(long)]
     pub untrusted: bool,

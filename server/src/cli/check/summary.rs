@@ -1,7 +1,7 @@
 //! The text that `check` and `judge` print about a script.
 
 use sql_check::text::transcript::{errors, invariants, steps, tables};
-use sql_check::{Cause, ERROR_INVARIANT, Ending, ErrorExample, Explanation, Journal, Report, Table, Verdict};
+use sql_check::{Cause, Ending, ErrorExample, Explanation, Journal, Report, Table, Verdict, Violation};
 use text::{counted, one_line};
 
 pub(super) fn of_check(report: &Report) -> String {
@@ -35,15 +35,15 @@ pub(super) fn of_check(report: &Report) -> String {
     text + &report.notes.join("\n") + "\n"
 }
 
-/// The first line: the verdict, its assumptions, and the error that concurrency can cause.
+/// The verdict, its assumptions, and the error that concurrency can cause. Only a violation takes several lines.
 fn headline(report: &Report) -> String {
     let runs = runs(report);
     let error = report.error_example.as_ref().map(ErrorExample::headline);
     let server = &report.server;
     let verdict = match (report.verdict, &report.unfinished) {
         (Verdict::Broken, _) => {
-            let names = report.broken_invariants.iter().filter(|name| *name != ERROR_INVARIANT);
-            return format!("broken: {}", names.cloned().chain(error).collect::<Vec<_>>().join("; "));
+            let error = error.map(|error| format!("\nSession {}.", error.trim_end_matches('.')));
+            return broken(report.violation().as_ref()) + &error.unwrap_or_default();
         }
         (Verdict::Holds, _) => format!("holds: no violation in {runs} on {server}; the search is complete."),
         (Verdict::Undecided, Some(unfinished)) => {
@@ -57,6 +57,13 @@ fn headline(report: &Report) -> String {
     };
     let verdict = report.assuming().map_or(verdict.clone(), |assuming| format!("{verdict} {assuming}"));
     error.map_or(verdict.clone(), |error| format!("{verdict} But {}.", error.trim_end_matches('.')))
+}
+
+/// The invariant's name, and below it the values.
+fn broken(violation: Option<&Violation>) -> String {
+    let Some(violation) = violation else { return "broken".to_owned() };
+    let details: String = violation.details().map(|line| format!("\n{line}")).collect();
+    format!("broken: {}{details}", violation.name)
 }
 
 fn runs(report: &Report) -> String {
@@ -88,7 +95,7 @@ pub(super) fn of_journal(journal: &Journal) -> String {
     let heading = match journal.verdict() {
         Verdict::Holds => "holds in this one interleaving".into(),
         Verdict::Undecided => "undecided: not all serial orders were compared".into(),
-        Verdict::Broken => format!("broken: {}", ending.broken().join("; ")),
+        Verdict::Broken => broken(Violation::of(ending, None).as_ref()),
     };
     format!("{heading}\n{}{}", steps(&journal.sessions, &journal.steps, None), final_state(ending, None))
 }

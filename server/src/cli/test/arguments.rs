@@ -62,8 +62,11 @@ pub(crate) struct TestArguments {
     /// Write the results to this file as one HTML page.
     #[arg(long, value_name = "FILE")]
     pub html: Option<PathBuf>,
+    /// Write the results to this file as Markdown. A job's summary, such as $GITHUB_STEP_SUMMARY, keeps its text.
+    #[arg(long, value_name = "FILE")]
+    pub markdown: Option<PathBuf>,
     /// Write a commented test file to start from, and run nothing.
-    #[arg(long, conflicts_with_all = ["json", "junit", "html", "ui"])]
+    #[arg(long, conflicts_with_all = ["json", "junit", "html", "markdown", "ui"])]
     pub init: bool,
     /// The compose file that --init reads. Repeat it for files that override others [default: the project's].
     #[arg(long, value_name = "FILE", requires = "init")]
@@ -72,7 +75,7 @@ pub(crate) struct TestArguments {
     #[arg(long, requires = "init", conflicts_with = "compose")]
     pub no_compose: bool,
     /// Show your system live in the browser, with triggers, manual steps and the search, which each edit repeats.
-    #[arg(long, conflicts_with_all = ["json", "junit", "html"])]
+    #[arg(long, conflicts_with_all = ["json", "junit", "html", "markdown"])]
     pub ui: bool,
     /// The loopback address of --ui. Port 0 picks a free port.
     #[arg(long, value_name = "ADDRESS", default_value = "127.0.0.1:0", requires = "ui")]

@@ -1,4 +1,4 @@
-//! `--html`: the results as one page without scripts. `--ui` shows the same views.
+//! `--html`: the results as one page, whose only script is that of Share. `--ui` shows the same views.
 
 pub(super) mod lanes;
 #[cfg(test)]
@@ -7,16 +7,18 @@ mod samples;
 pub(super) mod summary;
 pub(super) mod timeline;
 
-use app::pictures::step_view;
-use app::pictures::step_view::{Headline, Rows, StepView, Trace, with_code, wrong_value};
+use app::pictures::share;
+use app::pictures::step_view::{Headline, Rows, StepView, Trace, with_code};
 use app::pictures::timeline::{Timeline, TimelineView};
 use app::playground::labels as words;
 use leptos::nonce::Nonce;
 use leptos::prelude::*;
 use service_test::{Output, Tested};
 use service_test_cli::{FileResult, report};
-use sql_check::{Cause, Verdict};
+use sql_check::{Cause, Verdict, Violation};
 use text::{counted, sanitize};
+
+use super::story;
 
 /// The parts of the app's style sheet that these pages use, and their own rules. The fonts are the system's.
 const STYLE: &str = concat!(
@@ -25,6 +27,7 @@ const STYLE: &str = concat!(
     include_str!("../../../../style/reset.css"),
     include_str!("../../../../style/base.css"),
     include_str!("../../../../style/parts/button.css"),
+    include_str!("../../../../style/parts/share.css"),
     include_str!("../../../../style/parts/step-view.css"),
     include_str!("../../../../style/parts/timeline.css"),
     include_str!("../../../../style/pages/recipes.css"),
@@ -41,6 +44,7 @@ pub(super) fn document(files: &[FileResult]) -> String {
             Ok(tested) => verdict(tested, None),
             Err(untested) => failure(&untested.sentence),
         };
+        let head = counterexample_of(file).map(counterexample_head);
         let picture = file.result.as_ref().ok().and_then(timeline_of).map(picture);
         let details = file.result.as_ref().ok().map(details);
         let repetition =
@@ -48,7 +52,7 @@ pub(super) fn document(files: &[FileResult]) -> String {
         let repetition = repetition.map(|line| view! { <pre data-testid="test-replay">{line}</pre> });
         view! {
             <section class="panel sql-result" id=format!("file-{index}")>
-                {name}{banner}{picture}{details}{repetition}
+                {name}{banner}{head}{picture}{details}{repetition}
             </section>
         }
         .into_any()
@@ -69,7 +73,19 @@ pub(super) fn document(files: &[FileResult]) -> String {
         _ => report::totals(files),
     };
     let sections = files.iter().enumerate().map(section).collect_view();
-    page(&title, view! { {links}{sections} }.into_any())
+    let has_share = files.iter().any(|file| counterexample_of(file).is_some());
+    let script = has_share.then(|| share::standalone_script(None));
+    page(&title, view! { {links}{sections}{script} }.into_any())
+}
+
+/// The file's report, if it has a counterexample.
+fn counterexample_of(file: &FileResult) -> Option<&Tested> {
+    file.result.as_ref().ok().filter(|tested| !tested.report.counterexample.is_empty())
+}
+
+fn counterexample_head(tested: &Tested) -> AnyView {
+    let share = share::prepared(&story::of_search(tested));
+    view! { <div class="sql-row sql-trace-head"><h3>"The counterexample"</h3>{share}</div> }.into_any()
 }
 
 fn page(title: &str, content: AnyView) -> String {
@@ -111,9 +127,10 @@ pub(super) fn banner(kind: &'static str, title: &'static str, content: Vec<AnyVi
     view! { <Headline testid="test-verdict" kind title content /> }.into_any()
 }
 
-/// The banner of a violation, whose title has the wrong value if that is known.
-pub(super) fn broken_banner(title: &'static str, value: Option<String>, content: Vec<AnyView>) -> AnyView {
-    view! { <Headline testid="test-verdict" kind="broken" title value content /> }.into_any()
+/// The banner of a run that has broken an invariant.
+pub(super) fn broken_banner(violation: Option<Violation>, content: Vec<AnyView>) -> AnyView {
+    view! { <Headline testid="test-verdict" kind="broken" title=words::BROKEN violation content /> }
+        .into_any()
 }
 
 pub(super) fn steps(trace: Trace, testid: &'static str, rows: Option<Rows>) -> AnyView {
@@ -129,7 +146,7 @@ pub(super) fn timeline_of(tested: &Tested) -> Option<Timeline> {
     timeline::of(&Some(lanes_of(tested)).filter(timeline::is_needed)?, tested.details.summary.as_ref(), true)
 }
 
-fn lanes_of(tested: &Tested) -> lanes::Lanes<'_> {
+pub(super) fn lanes_of(tested: &Tested) -> lanes::Lanes<'_> {
     lanes::Lanes {
         sessions: &tested.report.sessions,
         steps: &tested.report.counterexample,
@@ -169,33 +186,41 @@ pub(super) fn failure(sentence: &str) -> AnyView {
 /// With a `reservation`, a search that holds is not shown as a success.
 pub(super) fn verdict(tested: &Tested, reservation: Option<&str>) -> AnyView {
     let verdict = tested.report.verdict;
-    let title = match verdict {
-        Verdict::Broken => "Broken",
-        Verdict::Holds => words::HOLDS,
-        Verdict::Undecided => words::UNDECIDED,
-    };
-    let has_summary = tested.details.summary.is_some();
-    let first = match verdict {
-        // The title has it.
-        Verdict::Broken if has_summary => None,
-        Verdict::Broken => Some(step_view::expected(&tested.report.broken_invariants)),
-        _ if !tested.is_confirmed => Some(format!("Unconfirmed: {}", report::violation(tested))),
-        _ => Some(format!("There was {}", report::headline(tested))),
-    };
-    let mut content: Vec<AnyView> = first.iter().map(|text| paragraph(text)).collect();
-    content.extend(tested.details.summary.as_ref().map(summary::answer));
-    let invariants = tested.details.summary.as_ref().and_then(|_| report::own_invariants(tested));
-    let more = invariants.into_iter().chain(report::coverage(tested)).chain(report::doubts(tested));
-    content.extend(more.chain(report::remarks(tested)).map(|text| paragraph(&text)));
-    if verdict == Verdict::Broken {
-        let found = || wrong_value(&tested.report.broken_invariants, tested.report.explanation.as_ref()?);
-        let value = if has_summary { Some(report::violation(tested)) } else { found() };
-        return broken_banner(title, value, content);
+    let violation = report::violation(tested);
+    let mut content = Vec::new();
+    if violation.is_none() {
+        content.push(paragraph(&no_violation(tested)));
     }
-    let reservation = reservation.filter(|_| verdict == Verdict::Holds);
-    let (kind, tone, value) =
-        (report::word(verdict), reservation.map(|_| "warning"), reservation.map(str::to_owned));
-    view! { <Headline testid="test-verdict" kind tone title value content /> }.into_any()
+    content.extend(tested.details.summary.as_ref().map(summary::answer));
+    content.extend(reservations(tested).iter().map(|text| paragraph(text)));
+    let (title, tone) = match reservation {
+        Some(reservation) if verdict == Verdict::Holds => {
+            (format!("{}: {reservation}", words::HOLDS), Some("warning"))
+        }
+        _ => (title(tested).to_owned(), None),
+    };
+    let kind = report::word(verdict);
+    view! { <Headline testid="test-verdict" kind tone title violation content /> }.into_any()
+}
+
+/// The verdict, as it stands before the name of a broken invariant.
+pub(super) fn title(tested: &Tested) -> &'static str {
+    match tested.report.verdict {
+        Verdict::Broken => words::BROKEN,
+        Verdict::Holds => words::HOLDS,
+        Verdict::Undecided if tested.is_confirmed => words::UNDECIDED,
+        Verdict::Undecided => "Undecided, possibly broken",
+    }
+}
+
+/// What a search without a violation has shown.
+pub(super) fn no_violation(tested: &Tested) -> String {
+    format!("There was {}", report::headline(tested))
+}
+
+/// How far the search came, the reasons not to trust it, and its further findings.
+pub(super) fn reservations(tested: &Tested) -> Vec<String> {
+    [report::coverage(tested), report::doubts(tested), report::remarks(tested)].concat()
 }
 
 /// The counterexample, and the limits of the verdict. Beside a summary, the rest is folded.
@@ -208,9 +233,9 @@ pub(super) fn details(tested: &Tested) -> AnyView {
     let limits =
         view! { {notes(words::ERRORS, errors.collect())}{notes(words::COVERAGE, report::notes(tested))} };
     let Some(summary) = &tested.details.summary else {
-        let title = (!report.counterexample.is_empty()).then(|| view! { <h3>"Counterexample"</h3> });
-        let steps = (title.is_some() || ending.is_some()).then(|| steps(lanes.trace(), "test-lanes", ending));
-        return view! { {title}{steps}{output}{limits} }.into_any();
+        let has_steps = !report.counterexample.is_empty();
+        let steps = (has_steps || ending.is_some()).then(|| steps(lanes.trace(), "test-lanes", ending));
+        return view! { {steps}{output}{limits} }.into_any();
     };
     view! {
         {summary::steps(summary, &tested.details.changes)}
@@ -250,6 +275,7 @@ mod tests {
     const HOSTILE: &str = "</title><script>\"`<img src=x>`\u{1b}\u{202e}\n</pre><script>";
 
     fn assert_is_text(html: &str) {
+        let html = html.replace(&render(share::standalone_script(None)), "");
         assert!(html.contains("&lt;script&gt;"), "{html}");
         assert!(
             !html.contains("<script") && !html.contains("<img") && !html.contains(['\u{1b}', '\u{202e}']),

@@ -1,15 +1,15 @@
-//! Writes the files of `--junit`, `--html` and `--save`.
+//! Writes the files of `--junit`, `--html`, `--markdown` and `--save`.
 
-use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use service_test_cli::{FileResult, folder_of, junit};
+use app::pictures::share::Story;
+use service_test_cli::{FileResult, junit, report};
 
 use super::arguments::TestArguments;
-use super::html;
+use super::{html, story};
 use crate::cli::exit::Failure;
 use crate::cli::output::{self, Kind};
-use crate::cli::shown;
+use crate::cli::{markdown, shown};
 
 struct Report<'a> {
     flag: &'static str,
@@ -32,13 +32,33 @@ fn requested(arguments: &TestArguments) -> impl Iterator<Item = Report<'_>> {
         path,
         render: |files| Some(html::document(files)),
     });
+    let markdown = arguments.markdown.as_deref().map(|path| Report {
+        flag: "--markdown",
+        kind: Kind::TestMarkdown,
+        path,
+        render: |files| Some(markdown::document(markdown::TEST_MARK, &stories(files))),
+    });
     let run = arguments.save.as_deref().map(|path| Report {
         flag: "--save",
         kind: Kind::SavedRun,
         path,
         render: saved_run,
     });
-    junit.into_iter().chain(html).chain(run)
+    junit.into_iter().chain(html).chain(markdown).chain(run)
+}
+
+/// Several files begin with their totals. The worst come first, because a long report loses its end.
+fn stories(files: &[FileResult]) -> Vec<Story> {
+    let mut stories = Vec::new();
+    if files.len() > 1 {
+        stories.push(Story { headline: report::totals(files), ..Story::default() });
+    }
+    for word in ["broken", "error", "undecided", "holds"] {
+        for file in files.iter().filter(|file| file.word() == word) {
+            stories.push(markdown::with_file(story::of_file(file), &file.file));
+        }
+    }
+    stories
 }
 
 fn saved_run(files: &[FileResult]) -> Option<String> {
@@ -47,28 +67,23 @@ fn saved_run(files: &[FileResult]) -> Option<String> {
 
 /// Refuses before the searches what would fail, or destroy another file, after them.
 pub(super) fn check_destinations(arguments: &TestArguments) -> Result<(), Failure> {
-    let mut taken = Vec::new();
+    let mut taken: Vec<&Path> = Vec::new();
     for Report { flag, path, kind, .. } in requested(arguments) {
         output::claim(flag, path, kind)?;
-        let destination = resolved(path).map_err(|error| kind.unwritten(path, &error))?;
-        if taken.contains(&destination) {
+        if taken.iter().any(|other| output::is_same_file(other, path)) {
             return Err(Failure::usage(format!("{flag} {} would overwrite another report.", shown(path))));
         }
-        taken.push(destination);
+        if arguments.files.iter().any(|file| output::is_same_file(file, path)) {
+            return Err(Failure::usage(format!("{flag} {} would overwrite a test file.", shown(path))));
+        }
+        taken.push(path);
     }
     Ok(())
 }
 
 /// Returns the failures.
 pub(super) fn write(arguments: &TestArguments, files: &[FileResult]) -> Vec<Failure> {
-    let failures = requested(arguments).filter_map(|Report { path, kind, render, .. }| {
-        std::fs::write(path, render(files)?).err().map(|error| kind.unwritten(path, &error))
-    });
+    let failures = requested(arguments)
+        .filter_map(|Report { path, kind, render, .. }| kind.write(path, &render(files)?).err());
     failures.collect()
-}
-
-/// The file itself need not exist.
-fn resolved(path: &Path) -> io::Result<PathBuf> {
-    let in_folder = |_| Ok(folder_of(path).canonicalize()?.join(path.file_name().unwrap_or_default()));
-    path.canonicalize().or_else(in_folder)
 }

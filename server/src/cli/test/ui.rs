@@ -1,6 +1,6 @@
 //! `interleave test --ui`: the user's system live in the browser, with triggers, manual steps and a search.
 
-mod card;
+pub(super) mod card;
 mod controller;
 mod routes;
 mod screen;

@@ -45,7 +45,8 @@ pub(crate) fn summarize(evidence: &Evidence, cause: Option<&Cause>, mask: &dyn F
     clues.retain(|clue| clue.marked().iter().all(|step| lines.shown.contains(step) && !is_explained(step)));
     let hidden = marked.iter().filter(|step| !lines.shown.contains(*step)).count();
     let (rows, other_rows) = rows(&history, mask);
-    let headline = sentence(&headline(&history, &rows, mask));
+    let values = values(&history, &rows, mask);
+    let headline = sentence(&headline(&history, values.as_deref()));
 
     let mut notes: Vec<String> = match evidence.cells {
         [] => growths(&history).iter().map(|text| sentence(text)).collect(),
@@ -74,6 +75,7 @@ pub(crate) fn summarize(evidence: &Evidence, cause: Option<&Cause>, mask: &dyn F
     let has_call = work.any(|body| body.is_outgoing() || matches!(body, StepBody::ServiceCall(_)));
     Summary {
         headline,
+        values: values.map(|values| sentence(&values)),
         anomaly: pattern.map(Pattern::name).or(kind.map(CauseKind::name)).map(str::to_owned),
         cause: cause.or(order.as_ref()).map(|cause| sentence(&cause.sentence)),
         fix: fix.map(|fix| fix.advice(has_call)),
@@ -128,27 +130,41 @@ fn growths(history: &History) -> Vec<String> {
     growths.into_iter().map(sentence).collect()
 }
 
-fn headline(history: &History, rows: &[ChangedRow], mask: Mask) -> String {
-    let evidence = &history.evidence;
-    let Some(InvariantResult { name, returned }) =
-        evidence.ending.invariants.iter().find(|result| !result.holds())
-    else {
-        let difference = evidence.cells.first().cloned().or_else(|| difference(history, rows));
-        return difference.unwrap_or_else(|| "no serial order gives these final rows".to_owned());
+fn first_broken<'a>(history: &'a History) -> Option<&'a InvariantResult> {
+    history.evidence.ending.invariants.iter().find(|result| !result.holds())
+}
+
+/// The values that the user's invariant with this name compared, if its query shows them.
+fn compared<'a>(history: &'a History, name: &str) -> Option<&'a str> {
+    history.evidence.values.iter().find(|value| value.invariant == name).map(|value| value.found.as_str())
+}
+
+/// What the first broken invariant found. Without one, how the rows differ from those of a serial order.
+fn values(history: &History, rows: &[ChangedRow], mask: Mask) -> Option<String> {
+    let Some(InvariantResult { name, returned }) = first_broken(history) else {
+        return history.evidence.cells.first().cloned().or_else(|| difference(history, rows));
     };
-    let value = evidence.values.iter().find(|value| value.invariant == *name);
-    match name.as_str() {
-        STATUS_INVARIANT => failed_request(history, mask).unwrap_or_else(|| returned.clone()),
-        STATUSES_INVARIANT => format!("no serial order gives these statuses: {returned}"),
-        EXIT_INVARIANT | STUCK_INVARIANT => returned.clone(),
-        _ => match (value, returned.as_str()) {
-            (Some(value), _) => value.found.clone(),
-            (None, "false") => match difference(history, rows).filter(|_| has_one_difference(history)) {
-                Some(difference) => format!("\"{name}\" is false; {difference}"),
-                None => format!("\"{name}\" is false"),
-            },
-            (None, _) => format!("\"{name}\" returned {returned}"),
-        },
+    match (name.as_str(), compared(history, name)) {
+        (STATUS_INVARIANT, _) => Some(failed_request(history, mask).unwrap_or_else(|| returned.clone())),
+        (STATUSES_INVARIANT | EXIT_INVARIANT | STUCK_INVARIANT, _) => Some(returned.clone()),
+        (_, Some(found)) => Some(found.to_owned()),
+        (_, None) if returned == "false" && has_one_difference(history) => difference(history, rows),
+        (_, None) => None,
+    }
+}
+
+/// One sentence that states the violation by itself. It names the invariant where `values` would not be enough.
+fn headline(history: &History, values: Option<&str>) -> String {
+    let Some(InvariantResult { name, returned }) = first_broken(history) else {
+        return values.unwrap_or("no serial order gives these final rows").to_owned();
+    };
+    match (name.as_str(), values) {
+        (STATUSES_INVARIANT, _) => format!("no serial order gives these statuses: {returned}"),
+        (STATUS_INVARIANT | EXIT_INVARIANT | STUCK_INVARIANT, Some(values)) => values.to_owned(),
+        (_, Some(values)) if compared(history, name).is_some() => values.to_owned(),
+        (_, Some(difference)) => format!("\"{name}\" is false; {difference}"),
+        (_, None) if returned == "false" => format!("\"{name}\" is false"),
+        (_, None) => format!("\"{name}\" returned {returned}"),
     }
 }
 

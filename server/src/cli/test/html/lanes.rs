@@ -1,7 +1,7 @@
 //! Turns the steps and the changed rows of a test into what the step view draws.
 
 use app::pictures::step_view::{Cell, Grid, Kind, Rows, State, Trace};
-use service_test::{ChangedRow, StepKind, StepRole};
+use service_test::{ChangedRow, StepKind, StepRole, Stepped};
 use service_test_cli::report::shortened;
 use sql_check::{Ending, Explanation, Step};
 
@@ -15,7 +15,19 @@ pub(in crate::cli::test) struct Lanes<'a> {
     pub explanation: Option<&'a Explanation>,
 }
 
-impl Lanes<'_> {
+impl<'a> Lanes<'a> {
+    /// The steps of one run of `--ui`.
+    pub(crate) fn of(Stepped { played, details, .. }: &'a Stepped) -> Self {
+        Self {
+            sessions: &played.sessions,
+            steps: &played.interleaving.steps,
+            kinds: &details.step_kinds,
+            roles: &details.step_roles,
+            changes: &details.changes,
+            explanation: played.explanation.as_ref(),
+        }
+    }
+
     pub(crate) fn trace(&self) -> Trace {
         let cause = self.explanation.and_then(|explanation| explanation.cause.as_ref());
         let mut trace = Trace::of(self.sessions, self.steps, cause);
@@ -64,7 +76,7 @@ pub(super) fn changes(rows: Option<&Vec<ChangedRow>>) -> Vec<String> {
 }
 
 /// A table for each changed row. A row of which there is more to say than its cells gets a sentence.
-pub(super) fn rows(title: String, changed: &[ChangedRow]) -> Rows {
+pub(in crate::cli::test) fn rows(title: String, changed: &[ChangedRow]) -> Rows {
     let has_more_to_say = |row: &&ChangedRow| {
         row.cells.is_empty() || row.more_cells > 0 || row.cells.iter().any(|cell| cell.serial.is_some())
     };

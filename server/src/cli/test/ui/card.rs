@@ -1,10 +1,11 @@
 //! The result card: the verdict on one run, and after an edit the verdict on the same run before it.
 
-use app::pictures::step_view;
-use app::pictures::step_view::wrong_value;
+use app::pictures::step_view::headline;
+use app::playground::labels as words;
 use app::ui::result_side::Outcome;
-use service_test::{FlowChange, Summary, Watched};
-use sql_check::Verdict;
+use service_test::{FlowChange, Stepped, Summary, Watched};
+use service_test_cli::report;
+use sql_check::{Verdict, Violation};
 use text::counted;
 
 use crate::cli::exit::Failure;
@@ -22,10 +23,10 @@ pub(super) struct Card {
 
 /// In its texts, code stands between backticks.
 #[derive(Clone)]
-pub(super) struct Side {
+pub(in crate::cli::test) struct Side {
     pub outcome: Outcome,
     pub verdict: String,
-    /// The cause, or why the run cannot be judged.
+    /// The values and the cause, or why the run cannot be judged.
     pub sentences: Vec<String>,
     pub fix: Option<String>,
     pub recipe: Option<String>,
@@ -36,7 +37,7 @@ pub(super) struct Side {
 }
 
 impl Side {
-    pub(super) fn of(run: &Watched) -> Self {
+    pub(in crate::cli::test) fn of(run: &Watched) -> Self {
         let mut side = match run.stepped.played.verdict {
             Some(Verdict::Broken) => Self::broken(run),
             Some(Verdict::Holds) => run.loss.as_deref().map_or_else(|| Self::intact(run), Self::lost),
@@ -101,17 +102,13 @@ impl Side {
     }
 
     fn broken(run: &Watched) -> Self {
-        let played = &run.stepped.played;
-        let expected = step_view::expected(&played.broken_invariants);
-        let Some(Summary { headline, anomaly, cause, fix, recipe, scene, rows, .. }) =
-            &run.stepped.details.summary
-        else {
-            let value = played.explanation.as_ref().and_then(|it| wrong_value(&played.broken_invariants, it));
-            return Self::new(Outcome::Broken, value.unwrap_or_else(|| "Broken".into()), vec![expected]);
+        let violation = violation(&run.stepped);
+        let verdict = headline(words::BROKEN, violation.as_ref());
+        let mut sentences: Vec<String> = violation.iter().flat_map(Violation::details).cloned().collect();
+        let Some(Summary { cause, fix, recipe, scene, rows, .. }) = &run.stepped.details.summary else {
+            return Self::new(Outcome::Broken, verdict, sentences);
         };
-        let verdict =
-            anomaly.as_ref().map_or_else(|| headline.clone(), |anomaly| format!("{headline} ({anomaly})"));
-        let sentences = vec![cause.clone().unwrap_or(expected)];
+        sentences.extend(cause.clone());
         let rows = rows.iter().take(ROWS_MAX).map(ToString::to_string).collect();
         Self {
             rows,
@@ -131,6 +128,12 @@ impl Side {
         };
         Self::new(Outcome::Intact, verdict, Vec::new())
     }
+}
+
+/// What a run has broken, once it has ended.
+pub(in crate::cli::test) fn violation(Stepped { played, details, .. }: &Stepped) -> Option<Violation> {
+    let ending = played.interleaving.ending.as_ref()?;
+    report::violation_of_run(ending, played.explanation.as_ref(), details.summary.as_ref())
 }
 
 /// The other lines are a program's output.

@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use app::frame::Brand;
+use app::pictures::share;
 use leptos::nonce::Nonce;
 use leptos::prelude::*;
 
@@ -136,6 +137,7 @@ pub(super) fn document(title: &str, frame: &Frame, nonce: &Nonce) -> String {
             <p>"Your processes run on a scratch database, and a broker is a stand-in. Each run is made at full speed, and then shown slowly."</p>
         </footer>
         <script type="module" nonce=nonce.to_string() inner_html=SCRIPT></script>
+        {share::standalone_script(Some(nonce.to_string()))}
     };
     // The fonts lie below the token, like everything else.
     html::document_of(title, Some(nonce), &STYLE.replace("\"/fonts/", "\"fonts/"), body.into_any())

@@ -1,7 +1,7 @@
 //! Renders a manual run: the next move of each actor with its faults, and the steps so far.
 
-use app::pictures::step_view;
-use app::pictures::step_view::{Headline, colour, wrong_value};
+use app::pictures::step_view::{Headline, colour};
+use app::pictures::{share, step_view};
 use app::playground::labels as words;
 use leptos::prelude::*;
 use service_test::{Move, StepKind, Stepped, Watched};
@@ -10,23 +10,29 @@ use sql_check::Verdict;
 
 use super::search::STARTING;
 use super::{button, steps};
+use crate::cli::test::html::lanes::Lanes;
 use crate::cli::test::html::{self, banner, paragraph};
-use crate::cli::test::ui::card::LOST;
+use crate::cli::test::story;
+use crate::cli::test::ui::card::{self, LOST};
 use crate::cli::test::ui::screen::{Command, Manual, Screen};
 
 pub(super) fn status(screen: &Screen, manual: &Manual) -> AnyView {
-    let played = match (&manual.failure, &manual.run) {
+    let stepped = match (&manual.failure, &manual.run) {
         (Some(failure), _) => return html::failure(&failure.sentence),
-        (_, Some(run)) => &run.stepped.played,
+        (_, Some(run)) => &run.stepped,
         _ => return banner("manual", words::CHOOSE, vec![paragraph(STARTING)]),
     };
+    let played = &stepped.played;
     let steps = &played.interleaving.steps;
     let loss = manual.run.as_ref().and_then(|run| run.loss.as_deref());
     if let (Some(Verdict::Holds), Some(loss)) = (played.verdict, loss) {
         return banner("undecided", LOST, vec![paragraph(loss)]);
     }
     let (title, sentence) = match (played.verdict, steps.last()) {
-        (Some(Verdict::Broken), _) => (words::MANUAL_BROKEN, step_view::expected(&played.broken_invariants)),
+        (Some(Verdict::Broken), _) => {
+            let causes = played.explanation.iter().flat_map(|explanation| &explanation.cause);
+            return html::broken_banner(card::violation(stepped), causes.map(html::cause).collect());
+        }
         (Some(Verdict::Holds), _) => (words::MANUAL_HOLDS, "Another order may still break.".to_owned()),
         (Some(Verdict::Undecided), _) => (
             words::UNDECIDED,
@@ -43,12 +49,7 @@ pub(super) fn status(screen: &Screen, manual: &Manual) -> AnyView {
             "Each step sends a request, or releases one statement, message or call.".to_owned(),
         ),
     };
-    let cause = played.explanation.iter().flat_map(|explanation| &explanation.cause).map(html::cause);
-    let content = std::iter::once(view! { <p>{sentence}</p> }.into_any()).chain(cause).collect();
-    if played.verdict == Some(Verdict::Broken) {
-        let value = played.explanation.as_ref().and_then(|it| wrong_value(&played.broken_invariants, it));
-        return html::broken_banner(title, value, content);
-    }
+    let content = vec![view! { <p>{sentence}</p> }.into_any()];
     // One run that passes proves nothing.
     let kind = played.verdict.map_or("manual", report::word);
     let tone = (played.verdict == Some(Verdict::Holds) && screen.verdict() != Some(played.verdict))
@@ -66,6 +67,8 @@ pub(super) fn body(screen: &Screen, manual: &Manual) -> AnyView {
         let next = all.get(..=choices.len()).filter(|next| next.starts_with(choices));
         button("test-follow", "Follow the counterexample", next.and_then(play), false)
     });
+    let begun = manual.run.as_deref().filter(|run| !run.stepped.played.interleaving.steps.is_empty());
+    let share = begun.map(|run| share::prepared(&story::of_run(run)));
     let sessions = stepped.map(|stepped| {
         let columns =
             (0..stepped.played.sessions.len()).map(|index| session(stepped, index, is_busy)).collect_view();
@@ -78,6 +81,7 @@ pub(super) fn body(screen: &Screen, manual: &Manual) -> AnyView {
                 {button("test-restart", words::RESTART, earlier.and_then(|_| play(&[])), false)}
                 {follow}
                 {button("test-back", words::BACK_TO_RESULT, (!is_busy).then_some(Command::Stop), false)}
+                {share}
             </div>
             {sessions}
         </div>
@@ -132,7 +136,7 @@ fn session(stepped: &Stepped, index: usize, is_busy: bool) -> AnyView {
 
 fn run(watched: &Watched) -> AnyView {
     let stepped = &watched.stepped;
-    let lanes = steps::lanes(stepped);
+    let lanes = Lanes::of(stepped);
     let ending = stepped.played.interleaving.ending.as_ref().map(|ending| lanes.ending(ending));
     let steps =
         html::steps(lanes.trace().marking_latest(), "test-lanes", ending.or_else(|| lanes.latest_rows()));

@@ -1,13 +1,15 @@
 //! Renders the steps of a run while it is shown and when it has ended, and those of the search.
 
+use app::pictures::share;
 use app::pictures::timeline::Timeline;
 use leptos::prelude::*;
-use service_test::{NodeKind, Stepped, Watched};
+use service_test::{NodeKind, Watched};
 use text::counted;
 
 use super::button;
 use crate::cli::test::html::lanes::Lanes;
 use crate::cli::test::html::{self, summary, timeline};
+use crate::cli::test::story;
 use crate::cli::test::ui::screen::{Command, Focus, Playback, Screen};
 
 /// While a run is being shown, only its latest lines are drawn. A longer run that has ended is folded.
@@ -42,18 +44,31 @@ pub(super) fn picture(screen: &Screen) -> AnyView {
     };
     view! {
         <section class="panel" aria-labelledby="picture-title" data-of=subject>
-            <div class="dash-panel-head"><h2 id="picture-title">{title}</h2>{button}</div>
+            <div class="dash-panel-head">
+                <h2 id="picture-title">{title}</h2>
+                <div class="sql-row">{button}{share(screen)}</div>
+            </div>
             {timeline.map(html::picture)}
         </section>
     }
     .into_any()
 }
 
+/// A run is shared once all of it has been shown.
+fn share(screen: &Screen) -> Option<AnyView> {
+    let story = match &screen.focus {
+        Focus::Search => story::of_search(screen.result()?.as_ref().ok()?),
+        Focus::Run(playback) => story::of_run(playback.ended()?),
+        Focus::Manual(_) => return None,
+    };
+    Some(share::prepared(&story))
+}
+
 /// The timeline of the first `shown` steps. One more than all of them shows the verdict too.
 /// A system with a broker has one from its first step.
 pub(super) fn timeline(Watched { stepped, flow, .. }: &Watched, shown: usize) -> Option<Timeline> {
     let has_broker = flow.nodes.iter().any(|node| matches!(node.kind, NodeKind::Queue | NodeKind::Topic));
-    let all = Some(lanes(stepped)).filter(|lanes| has_broker || timeline::is_needed(lanes))?;
+    let all = Some(Lanes::of(stepped)).filter(|lanes| has_broker || timeline::is_needed(lanes))?;
     let has_ended = stepped.played.verdict.is_some() && shown > all.steps.len();
     let explanation = all.explanation.filter(|_| has_ended);
     let lanes = Lanes { steps: &all.steps[..shown.min(all.steps.len())], explanation, ..all };
@@ -75,7 +90,7 @@ pub(super) fn of_run(playback: &Playback) -> AnyView {
         return view! { <p class="dash-invitation quiet">"Running…"</p> }.into_any();
     };
     let shown = playback.shown.min(playback.steps());
-    let all = lanes(&run.stepped);
+    let all = Lanes::of(&run.stepped);
     let mut trace = Lanes { steps: &all.steps[..shown], explanation: None, ..all }.trace().marking_latest();
     trace.lines.drain(..trace.lines.len().saturating_sub(LINES_MAX));
     view! {
@@ -86,23 +101,12 @@ pub(super) fn of_run(playback: &Playback) -> AnyView {
     .into_any()
 }
 
-pub(super) fn lanes(Stepped { played, details, .. }: &Stepped) -> Lanes<'_> {
-    Lanes {
-        sessions: &played.sessions,
-        steps: &played.interleaving.steps,
-        kinds: &details.step_kinds,
-        roles: &details.step_roles,
-        changes: &details.changes,
-        explanation: played.explanation.as_ref(),
-    }
-}
-
 fn rewind() -> AnyView {
     button("test-rewind", "Watch it", Some(Command::Rewind), false)
 }
 
 fn ended(run: &Watched) -> AnyView {
-    let (details, lanes) = (&run.stepped.details, lanes(&run.stepped));
+    let (details, lanes) = (&run.stepped.details, Lanes::of(&run.stepped));
     let ending = run.stepped.played.interleaving.ending.as_ref().map(|ending| lanes.ending(ending));
     let output = html::output(&details.output);
     if details.summary.is_none() && lanes.steps.len() <= LINES_MAX {
