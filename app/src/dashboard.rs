@@ -17,6 +17,7 @@ mod setup;
 pub(crate) mod stage;
 mod state;
 mod stops;
+mod story;
 mod testids;
 pub mod text;
 

@@ -75,6 +75,7 @@ pub fn html_document(options: LeptosOptions, visit: Visit, is_shared: bool) -> i
                 <HashedStylesheet options=options.clone() id="style" />
                 <scripts::StartScript options />
                 <scripts::SearchScript />
+                {pictures::share::page_script()}
                 {is_static.then(|| view! { <scripts::StaticSiteScript /> })}
                 {has_files.then(|| view! { <scripts::CopyScript /> })}
                 {is_shared.then(|| view! { <scripts::RoomScript /> })}

@@ -16,6 +16,7 @@ mod recorded;
 mod repairs;
 mod requests;
 mod route;
+mod story;
 mod tabs;
 mod talk;
 mod what_if;
@@ -123,6 +124,7 @@ pub fn show(name: &str, mut request: PageRequest, engines: &[EngineCard]) -> Any
                     {recorded::badge(shop.connection, shop.status, shop.measurements)}
                     <span class="quiet">{text(move || shop.status.versions.with(text::engines))}</span>
                     {postgres_button(shop, engines)}
+                    {story::share(playback, manual, what_if)}
                     {banners::present_button(shop.layout)}
                 </div>
             </div>

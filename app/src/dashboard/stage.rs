@@ -2,7 +2,8 @@
 //!
 //! A [`Scene`] has the traces of one trigger, and that trigger's script from `triggers`. `frames` turns it into pictures and
 //! sentences, `overview` or `close_up` draws each picture as sprites, and the [`Player`] shows them one after another.
-//! `flow` shows all orders of a live shop instead. Only the last four modules below need a browser.
+//! `flow` shows all orders of a live shop instead, and `timeline` draws a scene for Share.
+//! Only the last four modules below need a browser.
 //! The style is in `style/parts/shop-*.css`.
 
 mod backdrop;
@@ -22,6 +23,7 @@ mod script;
 pub(crate) mod sentences;
 mod sprite;
 mod surroundings;
+pub(crate) mod timeline;
 pub(crate) mod triggers;
 
 use std::sync::Arc;
@@ -29,6 +31,7 @@ use std::sync::Arc;
 use leptos::prelude::*;
 use model::shop::Race;
 
+pub use self::frames::last_sentence;
 pub use self::head::{Extras, VerdictCaption, head};
 pub use self::layer::LAYER;
 pub use self::layout::Zone;

@@ -3,6 +3,7 @@
 pub(crate) mod afterwards;
 mod evidence;
 mod replay;
+mod story;
 mod wrong_rows;
 
 use leptos::prelude::*;
@@ -24,7 +25,9 @@ use crate::ui::widgets::{self, Button};
 
 const INBOX_ALTERNATIVE: &str = "An alternative, used in the labs: ship only when the event has the newest version. The version check then drops duplicates too.";
 const ROW_IS_NEWER: &str =
-    "This is the row as it is now. The title has its numbers at the time of the anomaly.";
+    "This is the row as it is now. The sentence at the top has its numbers at the time of the anomaly.";
+
+const NO_ENTRIES: &str = "The journal entries behind these rows are no longer in memory.";
 
 /// The id of the section with the check and the repair.
 const REPAIR_ID: &str = "why-repair";
@@ -73,10 +76,9 @@ pub fn dialog(shop: Shop) -> AnyView {
     });
     let title = text(move || {
         loaded.with(|loaded| match loaded {
-            Some((subject, Some(evidence))) if !is_about_all(subject) => evidence.text.clone(),
-            Some((WhySubject { kind, .. }, _)) => {
-                cards::open_count(*kind, shop.measurements.damage.get().open.of(*kind))
-            }
+            Some((subject, Some(evidence))) if !is_about_all(subject) => integrity::broken(evidence.kind),
+            Some((WhySubject { kind, .. }, _)) if open_rows(shop, *kind) == 0 => integrity::WHY.to_owned(),
+            Some((WhySubject { kind, .. }, _)) => integrity::broken(*kind),
             None => integrity::WHY.to_owned(),
         })
     });
@@ -85,6 +87,11 @@ pub fn dialog(shop: Shop) -> AnyView {
         Some((subject, evidence)) => untrack(|| explanation(shop, subject, evidence.as_ref())),
     });
     widgets::dialog(testids::WHY_DIALOG, title, body.into_any())
+}
+
+/// The number of rows that have this kind of anomaly now (tracked).
+fn open_rows(shop: Shop, kind: AnomalyKind) -> u64 {
+    shop.measurements.damage.get().open.of(kind)
 }
 
 fn is_about_all(subject: &WhySubject) -> bool {
@@ -111,20 +118,30 @@ fn explanation(shop: Shop, subject: WhySubject, evidence: Option<&Evidence>) -> 
     let alternative =
         (kind == AnomalyKind::DoubleShipments).then(|| view! { <p class="quiet">{INBOX_ALTERNATIVE}</p> });
     let timeline = match evidence.filter(|evidence| !evidence.entries.is_empty()) {
-        Some(evidence) => evidence::show(evidence.kind, &evidence.entries),
-        None => note("quiet", "The journal entries behind these rows are no longer in memory."),
+        Some(evidence) => {
+            evidence::show(evidence::of_anomaly(evidence.kind, &evidence.entries), &evidence.entries)
+        }
+        None => note("quiet", NO_ENTRIES),
     };
-    let heading = evidence
-        .map(|it| if is_about_all { format!("The newest: {}", it.text) } else { "What happened".to_owned() });
+    let own_values = evidence.filter(|_| !is_about_all).map(|evidence| evidence.text.clone());
+    let values = text(move || {
+        own_values.clone().unwrap_or_else(|| cards::open_count(kind, open_rows(shop, kind)) + ".")
+    });
+    let rows = wrong_rows::follow(shop, kind, filters);
+    let heading = evidence.map(|evidence| {
+        let title = if is_about_all { format!("The newest: {}", evidence.text) } else { "What happened".to_owned() };
+        let share = story::share(shop.status, evidence.clone(), rows);
+        view! { <div class="dash-method"><h3>{title}</h3><div class="why-actions">{replay}{share}</div></div> }
+    });
     let is_row_newer = kind.protection() == Protection::Stock && !is_about_all && evidence.is_some();
     view! {
-        <p>{integrity::anomaly_cause(kind)}" "{shortcut}</p>
-        {wrong_rows::show(shop, kind, filters)}
+        <p><b data-testid="why-values">{values}</b>" "{integrity::anomaly_cause(kind)}" "{shortcut}</p>
+        {wrong_rows::show(rows)}
         {other_kinds(shop, kind, is_about_all)}
         {is_row_newer.then(|| note("quiet", ROW_IS_NEWER))}
         {evidence.and_then(|it| it.setting).map(|setting| blamed_setting(shop.status, shop.commands, setting))}
         {fixes.each()}
-        {heading.map(|heading| view! { <div class="dash-method"><h3>{heading}</h3>{replay}</div> })}
+        {heading}
         {timeline}
         {replayed}
         {find_and_repair(shop, kind)}
@@ -175,9 +192,13 @@ fn find_and_repair(Shop { connection, measurements, results, .. }: Shop, kind: A
     view! { <section class="after-both" id=REPAIR_ID tabindex="-1" aria-label=find_label(kind)>{panels}</section> }.into_any()
 }
 
-/// Names the setting that has caused an anomaly, and offers its default.
-fn blamed_setting(status: LiveStatus, commands: Commands, setting: Setting) -> AnyView {
-    let (advice, label) = match setting {
+fn too_short(setting: Setting) -> String {
+    format!("The setting \u{201c}{}\u{201d} was too short.", setting.label())
+}
+
+/// The advice on a setting that has caused an anomaly, and the label of the button that follows it.
+const fn advice(setting: Setting) -> (&'static str, &'static str) {
+    match setting {
         Setting::InboxKeepsS => (
             "The inbox was on, but had deleted this event's id. It must keep an id for longer than the latest copy can \
              take, and a crash or a replay can bring one much later.",
@@ -188,7 +209,12 @@ fn blamed_setting(status: LiveStatus, commands: Commands, setting: Setting) -> A
              that rarer; only an idempotency key makes it harmless.",
             "Let customers wait",
         ),
-    };
+    }
+}
+
+/// Names the setting that has caused an anomaly, and offers its default.
+fn blamed_setting(status: LiveStatus, commands: Commands, setting: Setting) -> AnyView {
+    let (advice, label) = advice(setting);
     let default = setting.default_value();
     let button = Button::new(&format!("{}-{}", testids::FIX, setting.name()), label)
         .enabled(flag(move || commands.are_allowed() && status.traffic().get(setting) != default))
@@ -196,8 +222,7 @@ fn blamed_setting(status: LiveStatus, commands: Commands, setting: Setting) -> A
             commands.change(TrafficPatch::default().and(setting, default).into());
             widgets::close(testids::WHY_DIALOG);
         });
-    let name = format!("The setting \u{201c}{}\u{201d} was too short.", setting.label());
-    view! { <div class="dash-fix" data-testid="why-setting"><p><b>{name}</b>" "{advice}</p>{button}</div> }
+    view! { <div class="dash-fix" data-testid="why-setting"><p><b>{too_short(setting)}</b>" "{advice}</p>{button}</div> }
         .into_any()
 }
 

@@ -8,6 +8,7 @@ mod record;
 mod sentences;
 
 use leptos::prelude::*;
+use model::shop::AnomalyKind;
 
 pub use self::control::{DELIVER_KEY, DeliveryControl};
 use self::record::{Ending, Record, VERSIONS};
@@ -18,6 +19,7 @@ use crate::dashboard::testids;
 use crate::dashboard::text::{race, scenes};
 use crate::frame::clicker::{Control, Offer, Sentence, Step};
 use crate::learn::lesson::opening::SWITCH;
+use crate::pictures::share::{Story, Verdict};
 use crate::pictures::timeline::TimelineView;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, flag, piece, piece_when, text};
@@ -86,6 +88,36 @@ pub fn stage(control: DeliveryControl) -> AnyView {
         </div>
     }
     .into_any()
+}
+
+/// The delivery so far, for Share.
+pub fn story(control: DeliveryControl) -> Story {
+    let stop = control.playback.stop.get();
+    let ending = control.ending();
+    let own_kind =
+        if control.is_about_copies() { AnomalyKind::DoubleShipments } else { AnomalyKind::StaleViews };
+    let (verdict, kind) = match ending {
+        Some(ending) if ending.shipments > 1 => (Verdict::Broken, AnomalyKind::DoubleShipments),
+        Some(ending) if ending.is_broken() => (Verdict::Broken, AnomalyKind::StaleViews),
+        Some(_) => (Verdict::Holds, own_kind),
+        None => (Verdict::Open, own_kind),
+    };
+    Story {
+        values: ending.map(|ending| verdict_text(ending.view, ending.shipments)),
+        timeline: control.read(|record| picture::timeline(record, ending)),
+        notes: vec![format!(
+            "The events were delivered by hand. The consumer's setting: {}.",
+            stop.side().label
+        )],
+        cause: vec![caption(control)],
+        fix: if verdict == Verdict::Broken { super::story::fix(stop) } else { Vec::new() },
+        ..crate::dashboard::story::begin(
+            control.playback.shop.status,
+            verdict,
+            Some(kind),
+            "A delivery by hand",
+        )
+    }
 }
 
 /// The delivery's offer to a clicker and to the desk.

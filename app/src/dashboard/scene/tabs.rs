@@ -94,7 +94,7 @@ pub fn show(playback: Playback, what_if: WhatIf, code: fn(Playback) -> AnyView) 
 }
 
 /// The kinds of damage that a scene is about; none if it only shows a cost.
-fn kinds_of(scene: &SceneSpec) -> Vec<AnomalyKind> {
+pub fn kinds_of(scene: &SceneSpec) -> Vec<AnomalyKind> {
     let presses = scene.sides.iter().find(|side| side.breaks()).map_or(&[][..], |side| side.presses);
     let mut kinds: Vec<AnomalyKind> =
         presses.iter().flat_map(|press| press.description().anomalies).copied().collect();

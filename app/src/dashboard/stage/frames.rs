@@ -151,6 +151,11 @@ impl Frames {
     }
 }
 
+/// The sentence with which a scene ends.
+pub fn last_sentence(scene: &Scene) -> String {
+    Frames::of(scene).caption(usize::MAX).text.clone()
+}
+
 /// How long a sentence stays at least, in milliseconds.
 pub fn reading_ms(scene: &Scene, caption: &Caption) -> u32 {
     if scene.subject() == Subject::Manual {

@@ -118,6 +118,30 @@ pub fn clock(ms: u64) -> String {
     format!("{}:{:02}", ms / 60_000, ms / 1_000 % 60)
 }
 
+/// The invariant that an anomaly of this kind breaks.
+const fn invariant(kind: AnomalyKind) -> &'static str {
+    match kind {
+        AnomalyKind::LostUpdates => "Every sale lowers the stock",
+        AnomalyKind::Oversold => "The shop sells only the units that it has",
+        AnomalyKind::DuplicateOrders => "One request places one order",
+        AnomalyKind::LostEvents => "Every committed change is published",
+        AnomalyKind::DoubleShipments => "An order ships only once",
+        AnomalyKind::StaleViews => "The view shows an order's newest status",
+        AnomalyKind::StrandedUnits => "A cancelled order returns its unit",
+        AnomalyKind::DoubleCompensations => "A cancelled order returns its unit only once",
+    }
+}
+
+/// The headline over an anomaly of this kind.
+pub(crate) fn broken(kind: AnomalyKind) -> String {
+    format!("Broken: {}", invariant(kind))
+}
+
+/// The headline over steps or rows that have no anomaly of this kind.
+pub(crate) fn holds(kind: AnomalyKind) -> String {
+    format!("Holds: {}", invariant(kind))
+}
+
 /// Explains how an anomaly of this kind arises.
 pub(crate) const fn anomaly_cause(kind: AnomalyKind) -> &'static str {
     match kind {

@@ -20,8 +20,15 @@ use crate::ui::units::duration;
 const INCOMPLETE: &str =
     "The steps that are still in memory do not show the whole cause. The anomaly was found in the tables.";
 
-/// Renders the timeline with the cause selected, and the list of all steps.
-pub fn show(kind: AnomalyKind, entries: &[Entry]) -> AnyView {
+/// A timeline, and a remark on what it cannot show.
+#[derive(Clone, Default)]
+pub struct Picture {
+    pub timeline: Timeline,
+    pub note: Option<String>,
+}
+
+/// Draws the steps of an anomaly, with the cause marked.
+pub fn of_anomaly(kind: AnomalyKind, entries: &[Entry]) -> Picture {
     let steps = Steps::of(kind, entries, false);
     let damage = damage::of(kind, &steps);
     let note = if damage.is_some() { scope(kind) } else { Some(INCOMPLETE) };
@@ -32,14 +39,14 @@ pub fn show(kind: AnomalyKind, entries: &[Entry]) -> AnyView {
         timeline.level = levels.next();
         timeline.more_levels = levels.collect();
     }
-    picture_and_list(timeline, note.map(str::to_owned), entries)
+    Picture { timeline, note: note.map(str::to_owned) }
 }
 
-/// Renders the steps of an order that a protection has saved from this kind of anomaly.
-pub fn show_fixed(kind: AnomalyKind, entries: &[Entry]) -> AnyView {
+/// Draws the steps of an order that a protection has saved from this kind of anomaly.
+pub fn of_fix(kind: AnomalyKind, entries: &[Entry]) -> Picture {
     let steps = Steps::of(kind, entries, true);
     let note = wait_in_outbox(entries).filter(|_| kind == AnomalyKind::LostEvents);
-    picture_and_list(Timeline::new(steps.lanes, steps.moments), note, entries)
+    Picture { timeline: Timeline::new(steps.lanes, steps.moments), note }
 }
 
 /// Says how long an event waited for its publish, because the timeline has no scale.
@@ -52,7 +59,8 @@ fn wait_in_outbox(entries: &[Entry]) -> Option<String> {
     ))
 }
 
-fn picture_and_list(timeline: Timeline, note: Option<String>, entries: &[Entry]) -> AnyView {
+/// Renders the timeline, and the list of all steps.
+pub fn show(Picture { timeline, note }: Picture, entries: &[Entry]) -> AnyView {
     let picture = (!timeline.moments.is_empty())
         .then(|| view! { <div class="run-picture why-picture"><TimelineView timeline /></div> });
     view! {

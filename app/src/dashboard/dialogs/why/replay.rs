@@ -9,14 +9,17 @@ use crate::client::shops;
 use crate::client::transport::Failure;
 use crate::dashboard::damage::note;
 use crate::dashboard::stage::triggers;
-use crate::dashboard::state::Shop;
+use crate::dashboard::state::{LiveStatus, Shop};
+use crate::dashboard::story;
 use crate::dashboard::text::protections::{stock_name, switch_name};
 use crate::dashboard::text::verdicts::OrdersState;
+use crate::pictures::share::{self, Story, Verdict};
 use crate::platform::browser;
 use crate::platform::reactive::{effect, flag, piece};
 use crate::ui::widgets::Button;
 
 const SECTION: &str = "why-replayed";
+const HEADING: &str = "With the fix";
 /// The length of a replayed outage, in milliseconds.
 const OUTAGE_MS: u32 = 1_500;
 
@@ -52,7 +55,7 @@ pub fn parts(shop: Shop, evidence: &Evidence) -> Option<(AnyView, AnyView)> {
         (Call::Unsent, _) => ().into_any(),
         (Call::Failed(error), _) => note("fault", &error),
         (_, None) => note("quiet", &format!("The fix is on, and {label} strikes a new order\u{2026}")),
-        (_, Some(result)) => outcome(&result, (kind, label, delay_s), excerpt),
+        (_, Some(result)) => outcome(shop.status, &result, (kind, label, delay_s), excerpt),
     });
     Some((button, view! { <section class="why-replayed" id=SECTION data-testid=SECTION aria-live="polite">{outcome}</section> }.into_any()))
 }
@@ -86,6 +89,7 @@ async fn strike(shop: Shop, patch: Patch, trigger: Action) -> Result<u64, Failur
 }
 
 fn outcome(
+    status: LiveStatus,
     result: &ActionResult,
     (kind, label, delay_s): (AnomalyKind, &str, Option<u64>),
     excerpt: RwSignal<Call<Excerpt>>,
@@ -104,16 +108,41 @@ fn outcome(
     let timeline = piece(move || match excerpt.get() {
         Call::Answered(Excerpt { entries, .. }) => {
             browser::scroll_soon(SECTION, false);
-            evidence::show_fixed(kind, &entries)
+            evidence::show(evidence::of_fix(kind, &entries), &entries)
         }
         Call::Failed(_) => note("quiet", "The steps of this order are no longer in memory."),
         Call::Unsent | Call::Running => ().into_any(),
     });
+    let story = Story {
+        values: Some(format!("{verdict}.")),
+        cause: vec![format!("{fix}. The same kind of fault ({label}) struck a new order.")],
+        ..story::begin(status, shared_verdict(result, kind, state), Some(kind), HEADING)
+    };
     view! {
-        <h3>"With the fix"</h3>
+        <div class="dash-method"><h3>{HEADING}</h3>{share_button(story, kind, excerpt)}</div>
         <p>{format!("{fix}, for the whole shop. The same kind of fault ({label}) struck a new order. The old rows stay as they are.")}</p>
         <p class=if state == OrdersState::Broken { "fault" } else { "after-good" } data-testid="why-replay-verdict">{verdict}</p>
         {timeline}
     }
     .into_any()
+}
+
+/// Wrong rows of another kind say nothing about this kind's invariant.
+fn shared_verdict(result: &ActionResult, kind: AnomalyKind, state: OrdersState) -> Verdict {
+    match state {
+        _ if result.anomalies.of(kind) > 0 => Verdict::Broken,
+        OrdersState::Intact => Verdict::Holds,
+        OrdersState::Broken | OrdersState::Waiting => Verdict::Open,
+    }
+}
+
+/// Renders Share, which adds the new order's steps to the story.
+fn share_button(story: Story, kind: AnomalyKind, excerpt: RwSignal<Call<Excerpt>>) -> AnyView {
+    share::control(move || {
+        let picture = match excerpt.get() {
+            Call::Answered(Excerpt { entries, .. }) => evidence::of_fix(kind, &entries),
+            _ => evidence::Picture::default(),
+        };
+        Story { timeline: picture.timeline, notes: Vec::from_iter(picture.note), ..story.clone() }
+    })
 }

@@ -10,7 +10,9 @@ use crate::client::transport::Failure;
 use crate::dashboard::damage::note;
 use crate::dashboard::dialogs::rows;
 use crate::dashboard::state::Shop;
+use crate::dashboard::story;
 use crate::dashboard::text::LOADING;
+use crate::pictures::share::WrongRows;
 use crate::platform::reactive::{Each, effect, piece};
 
 /// The most rows that one filter adds to a table.
@@ -18,6 +20,9 @@ const ROWS_MAX: usize = 8;
 
 /// Tables by name, with the rows of an anomaly.
 type Tables = Vec<(&'static str, MarkedRows)>;
+
+/// The tables, once the shop has answered.
+pub type LoadedRows = RwSignal<Option<Result<Tables, Failure>>>;
 
 /// The filters that select the rows of one anomaly.
 pub fn of(evidence: &Evidence) -> Vec<RowFilter> {
@@ -27,9 +32,9 @@ pub fn of(evidence: &Evidence) -> Vec<RowFilter> {
     }
 }
 
-/// Renders the rows, and reads them again whenever fewer of this kind are wrong.
-pub fn show(shop: Shop, kind: AnomalyKind, filters: Vec<RowFilter>) -> AnyView {
-    let loaded = RwSignal::new(None::<Result<Tables, Failure>>);
+/// Reads the rows, and reads them again whenever fewer of this kind are wrong.
+pub fn follow(shop: Shop, kind: AnomalyKind, filters: Vec<RowFilter>) -> LoadedRows {
+    let loaded = RwSignal::new(None);
     let counts = Memo::new(move |before: Option<&(u64, u64)>| {
         let open = shop.measurements.damage.get().open.of(kind);
         (open, before.map_or(0, |(was_open, falls)| falls + u64::from(open < *was_open)))
@@ -45,6 +50,20 @@ pub fn show(shop: Shop, kind: AnomalyKind, filters: Vec<RowFilter>) -> AnyView {
             }
         });
     });
+    loaded
+}
+
+/// The rows that are wrong, for Share.
+pub fn shared(loaded: LoadedRows) -> Vec<WrongRows> {
+    let tables = loaded.get().and_then(Result::ok).unwrap_or_default();
+    let marked = |(name, found): &(&str, MarkedRows)| {
+        story::wrong_rows(name, &found.page.columns, &found.page.rows, &found.wrong)
+    };
+    tables.iter().filter_map(marked).collect()
+}
+
+/// Renders the rows.
+pub fn show(loaded: LoadedRows) -> AnyView {
     let table = |(name, found): &(&'static str, MarkedRows)| {
         view! { <div class="dash-scroll dash-rows" tabindex="0" role="group" aria-label=*name>{rows::table(name, found)}</div> }
     };

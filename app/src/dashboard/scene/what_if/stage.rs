@@ -8,6 +8,8 @@ use crate::dashboard::ideas::{IdeaRun, Label};
 use crate::dashboard::text::scenes;
 use crate::labs::recording;
 use crate::learn::lesson::prose::line;
+use crate::pictures::run_timeline::RunPicture;
+use crate::pictures::share::{Story, Verdict};
 use crate::platform::browser;
 use crate::platform::reactive::{attribute, piece, piece_when};
 use crate::platform::static_site::StaticSite;
@@ -65,6 +67,31 @@ pub fn show(what_if: WhatIf) -> AnyView {
         </div>
     }
     .into_any()
+}
+
+/// The open idea with its whole run, for Share.
+pub fn story(what_if: WhatIf, frame: &Frame) -> Story {
+    let headline = heading(&what_if.question(&frame.id));
+    let Some(run) = frame.run() else { return Story { headline, ..Story::default() } };
+    let idea = &run.idea;
+    let only_if = idea.only_if.as_ref().map(|condition| format!("Only if {condition}"));
+    let mut story = Story {
+        verdict: if idea.label == Label::Works { Verdict::Holds } else { Verdict::Broken },
+        headline,
+        values: Some(idea.verdict.clone()),
+        timeline: run.picture.as_ref().map(RunPicture::timeline).unwrap_or_default(),
+        notes: std::iter::once(idea.situation.clone()).chain(run.premise.clone()).collect(),
+        cause: std::iter::once(idea.reason.clone()).chain(only_if).chain(idea.elsewhere.clone()).collect(),
+        ..Story::default()
+    };
+    if run.picture.is_some() {
+        story.engines.push(run.database.clone());
+    } else {
+        story
+            .notes
+            .push(format!("Not run here. The answer is the one that our tests get on {}.", run.database));
+    }
+    story
 }
 
 fn sentences(what_if: WhatIf, frame: &Frame) -> Sentences {
