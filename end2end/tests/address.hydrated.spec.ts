@@ -73,7 +73,7 @@ test('the address leads to the moment, the entry and the picture that are looked
   await lab.page.keyboard.press('m');
   for (let step = 0; step < 5; step += 1) await lab.page.keyboard.press('ArrowLeft');
   await lab.at('entry-3').click();
-  const query = `shown=${run.entries - 5}&picked=3&picture=map`;
+  const query = `shown=${run.entries - 5}&picked=3&picture=code`;
   await expect(lab.page).toHaveURL(`/runs/${run.id}?${query}`);
   expect(await lab.page.evaluate(() => window.history.length), 'no step is one of the history').toBe(history);
   await lab.open(`/runs/${run.id}?${query}&present=1`);
@@ -82,7 +82,14 @@ test('the address leads to the moment, the entry and the picture that are looked
   await expect(lab.page.locator('.diagram-caption')).toHaveText(/^Entry 3: /);
   await expect(lab.at('entries')).toBeHidden();
   await lab.page.keyboard.press('Escape');
-  await expect(lab.page).toHaveURL(`/runs/${run.id}?shown=${run.entries - 5}&picture=map`);
+  await expect(lab.page).toHaveURL(`/runs/${run.id}?shown=${run.entries - 5}&picture=code`);
+});
+
+test('an address that asks for the map opens the timeline', async ({ lab }) => {
+  const run = await lab.breaks();
+  await lab.open(`/runs/${run.id}?picture=map`);
+  await expect(lab.at('run-timeline')).toBeVisible();
+  await expect(lab.page).toHaveURL(`/runs/${run.id}`);
 });
 
 test('a run is pinned on its own page, and still is when the page is read again', async ({ lab }) => {

@@ -1,12 +1,13 @@
-// Runs side by side: the same seed under several strategies, and one clock for all.
+// Runs side by side: the same seed under several strategies, each with its verdict and its timeline.
 import { expect, test, type Lab } from './lab.js';
+import { sharedMarkdown } from './share.js';
 import { WORDING } from './wording.js';
 
 const WORKLOAD = 'lab=concurrency&scenario=stock&buyers=3&purchases=2&quantity=4&seed=42';
 const STRATEGIES = ['unprotected', 'optimistic', 'row-lock'];
 
-// With less motion the clock stands at the end at once.
-test.use({ contextOptions: { reducedMotion: 'reduce' } });
+/** The selected step in a strategy's row. */
+const selected = (lab: Lab, strategy: string) => lab.at(`compared-${strategy}`).getByTestId('timeline-step').filter({ has: lab.page.locator(':checked') });
 
 /** Runs the three strategies and waits for the table of outcomes. */
 async function compare(lab: Lab): Promise<void> {
@@ -33,6 +34,8 @@ test('each strategy gets a run of its own on the same seed, and the table says w
 test('each run but the first says where it parts from that one', async ({ lab }) => {
   await lab.open('/compare?lab=concurrency&scenario=stock&schedule=seeded&strategies=unprotected,optimistic');
   await lab.at('run').click();
+  await lab.at('section-divergence').click();
+  await expect(lab.page.locator('.partings')).toBeVisible();
   await expect(lab.page.locator('.partings dt')).toHaveText(['Unprotected', 'Optimistic locking']);
   await expect(lab.page.locator('.partings dd')).toHaveText([/^buyer-\d writes/, /^buyer-\d finds .* changed/]);
 });
@@ -40,60 +43,34 @@ test('each run but the first says where it parts from that one', async ({ lab })
 test('a crowd parts where a write is lost, whoever wrote, and the pictures mark that', async ({ lab }) => {
   await lab.open('/compare?lab=concurrency&scenario=stock&strategies=unprotected,atomic-update&buyers=16&quantity=16');
   await lab.at('run').click();
-  const quick = lab.at('contender-atomic-update');
+  await lab.at('section-divergence').click();
   await lab.page.locator('.partings button').click();
-  await expect(lab.at('contender-unprotected').locator('.diagram-caption')).toContainText('15 left');
-  await expect(quick.locator('.diagram-caption')).toContainText('14 left');
-  await expect(quick).toBeInViewport();
-  const drawn = () => quick.locator('canvas').evaluate((canvas: HTMLCanvasElement) => canvas.toDataURL());
-  const onOneScale = await drawn();
-  await lab.at('scale-1').click();
-  await expect.poll(drawn).not.toBe(onOneScale);
-  await lab.at('clock-back').click();
-  await expect(lab.at('outcomes')).toBeHidden();
-  await lab.at('clock-on').click();
-  await expect(lab.at('outcomes')).toBeVisible();
+  await expect(lab.at('compared-unprotected').getByTestId('timeline-details').filter({ visible: true })).toContainText('15 left');
+  await expect(lab.at('compared-atomic-update').getByTestId('timeline-details').filter({ visible: true })).toContainText('14 left');
+  await expect(lab.at('compared-unprotected')).toBeInViewport();
 });
 
-test('one clock moves all pictures, and the verdict waits for its end', async ({ lab }) => {
+test('one tab is open at a time, and is open again after a reload', async ({ lab }) => {
   await compare(lab);
-  await lab.at('clock').fill('0');
+  await expect(lab.at('reason-optimistic')).toBeHidden();
+  await lab.at('section-explanation').click();
   await expect(lab.at('outcomes')).toBeHidden();
-  for (const strategy of STRATEGIES) {
-    await expect(lab.at(`contender-${strategy}`)).toContainText(WORDING.noVerdictYet);
-    await expect(lab.at(`contender-${strategy}`)).toContainText('buyer-');
-  }
-  const end = await lab.at('clock').getAttribute('max');
-  await lab.at('clock').fill(end!);
-  await expect(lab.at('contender-unprotected')).toContainText('Lost update');
+  await expect(lab.page).toHaveURL(/section=explanation/);
+  await lab.page.reload();
+  await expect(lab.at('reason-optimistic')).toBeVisible();
+  await expect(lab.at('outcomes')).toBeHidden();
 });
 
-test('keys move the clock from one moment to the next, also on its slider, and show the runs alone', async ({ lab }) => {
+test('a presentation shows the runs alone, and whole even if the address names a moment', async ({ lab }) => {
   await compare(lab);
-  const { keyboard } = lab.page;
-  const moment = async () => Number(await lab.at('clock').inputValue());
-  await keyboard.press('Home');
-  await expect.poll(moment).toBe(0);
-  await lab.at('clock').focus();
-  const moments = new Set<number>();
-  for (const id of new URL(lab.page.url()).searchParams.get('runs')!.split(',')) {
-    for (const { at_us } of await lab.api.journal(id)) moments.add(at_us);
-  }
-  const [, next, after] = [...moments].sort((one, other) => one - other);
-  await keyboard.press('ArrowRight');
-  await expect.poll(moment).toBe(next);
-  await keyboard.press('ArrowRight');
-  await expect.poll(moment).toBe(after);
-  await keyboard.press('ArrowLeft');
-  await expect.poll(moment).toBe(next);
-  await expect(lab.page).toHaveURL(new RegExp(`shown=${next}`));
-  await keyboard.press('p');
+  await lab.open(`${lab.page.url()}&shown=0&picture=map`);
+  await lab.page.keyboard.press('p');
   await expect(lab.at('run')).toBeHidden();
-  await expect(lab.at('clock')).toBeVisible();
-  await keyboard.press('Escape');
+  await expect(lab.at('outcomes')).toBeHidden();
+  await expect(lab.at('compared-unprotected')).toContainText('Broken: No lost update');
+  await expect(lab.at('compared-unprotected').locator('[data-cause]').first()).toBeVisible();
+  await lab.at('present').click();
   await expect(lab.at('run')).toBeVisible();
-  await keyboard.press('End');
-  await expect(lab.at('outcomes')).toBeVisible();
 });
 
 test('the address opens the same comparison elsewhere, with scripts or without', async ({ lab, browser }) => {
@@ -103,7 +80,7 @@ test('the address opens the same comparison elsewhere, with scripts or without',
   const page = await context.newPage();
   await page.goto(address);
   await expect(page.getByTestId('outcome-unprotected-no-lost-update')).toHaveAttribute('data-ruling', 'broken');
-  await expect(page.getByTestId('contender-row-lock')).toBeVisible();
+  await expect(page.getByTestId('compared-row-lock').getByTestId('timeline-step').first()).toBeVisible();
   await context.close();
 });
 
@@ -142,7 +119,7 @@ test('a strategy without an outbox is not ticked for draining one, and the wides
 
 test('runs name their engine, and say so when the form asks for others by now', async ({ lab }) => {
   await compare(lab);
-  await expect(lab.at('contender-optimistic')).toContainText('On SQLite');
+  await expect(lab.at('compared-optimistic')).toContainText(/SQLite \d/);
   await lab.open(lab.page.url());
   await expect(lab.at('old-runs')).toBeHidden();
   await lab.at('seed').fill('7');
@@ -176,33 +153,19 @@ test('a run that holds only on SQLite, or that met no fault, says so beside its 
 test('a strategy that is known to break does not look like the cure beside it', async ({ lab }) => {
   await lab.open('/compare?lab=duplicates&scenario=payments&strategies=inbox,dedup-then-effect&crash=consumer-1/ack%231');
   await lab.at('run').click();
-  await expect(lab.at('contender-dedup-then-effect')).toContainText(WORDING.knownToBreak);
+  await expect(lab.at('reason-dedup-then-effect')).toContainText(WORDING.knownToBreak);
   await expect(lab.at('outcome-dedup-then-effect-no-missing-charge')).toHaveText(WORDING.heldWithoutFault);
   await expect(lab.at('compared-dedup-then-effect')).toHaveClass(/has-caveat/);
   await expect(lab.at('compared-inbox')).not.toHaveClass(/has-caveat/);
-  await expect(lab.at('contender-inbox')).not.toContainText(WORDING.knownToBreak);
+  await expect(lab.at('reason-inbox')).not.toContainText(WORDING.knownToBreak);
 });
 
-test('the scrubber keeps its length when it leaves the end', async ({ lab }) => {
+test('each run says why it held or broke, and a cited entry selects its step', async ({ lab }) => {
   await compare(lab);
-  const width = async () => (await lab.at('clock').boundingBox())!.width;
-  const atTheEnd = await width();
-  await lab.at('clock-back').click();
-  await expect(lab.at('outcomes')).toBeHidden();
-  expect(await width()).toBe(atTheEnd);
-});
-
-test('each run says why it held or broke, and what it cites can be pressed without moving the cards', async ({ lab }) => {
-  await compare(lab);
-  for (const strategy of STRATEGIES) await expect(lab.at(`contender-${strategy}`).locator('.reason')).toContainText('buyer-');
-  const last = lab.at('contender-row-lock');
-  const left = async () => (await last.boundingBox())!.x;
-  const before = await left();
-  await last.locator('.reason .cite').first().click();
-  await expect(last.locator('.diagram-caption')).toContainText('buyer-');
-  expect(await left()).toBe(before);
-  await lab.at('clock').fill('0');
-  await expect(last.locator('.reason')).toBeEmpty();
+  await lab.at('section-explanation').click();
+  for (const strategy of STRATEGIES) await expect(lab.at(`reason-${strategy}`)).toContainText('buyer-');
+  await lab.at('reason-row-lock').locator('.reason .cite').first().click();
+  await expect(selected(lab, 'row-lock')).toBeInViewport();
 });
 
 test('a lease that met no trouble is not told as luck, and what a broken run got done is no merit', async ({ lab }) => {
@@ -237,14 +200,14 @@ test('a repeated request that is only answered again is not counted as carried o
 });
 
 test('runs part where the provider knows a call again', async ({ lab }) => {
-  await lab.open('/compare?lab=duplicates&scenario=payments&effect=provider-call&crash=consumer-1/answer%231&strategies=none,idempotency-key');
+  await lab.open('/compare?lab=duplicates&scenario=payments&effect=provider-call&crash=consumer-1/answer%231&strategies=none,idempotency-key&section=divergence');
   await lab.at('run').click();
   await expect(parted(lab).getByRole('definition')).toHaveCount(2);
   await expect(parted(lab)).not.toContainText(WORDING.nothingMore);
 });
 
 test('runs that part by what becomes of one write say so', async ({ lab }) => {
-  await lab.open('/compare?lab=outbox&scenario=order-placed&crash=service-1/publish%231&strategies=publish-after-commit,publish-before-commit');
+  await lab.open('/compare?lab=outbox&scenario=order-placed&crash=service-1/publish%231&strategies=publish-after-commit,publish-before-commit&section=divergence');
   await lab.at('run').click();
   await expect(parted(lab).getByRole('definition')).toHaveText([WORDING.writeStays, WORDING.writeRolledBack]);
 });
@@ -290,10 +253,14 @@ test('a comparison leads with its verdicts on labelled timelines', async ({ lab,
   await lab.at('run').click();
   await expect(lab.at('compared-none').getByTestId('timeline-value').last()).toHaveText('2000');
   await expect(lab.at('compared-inbox').getByTestId('timeline-value').last()).toHaveText('1000');
-  await expect(lab.at('compared-none').locator('.is-bad')).toBeVisible();
-  await expect(lab.at('compared-inbox').locator('.is-good')).toBeVisible();
+  await expect(lab.at('compared-none').locator('.compared-verdict.is-bad')).toBeVisible();
+  await expect(lab.at('compared-inbox').locator('.compared-verdict.is-good')).toBeVisible();
   for (const row of ['compared-none', 'compared-inbox']) await expect(lab.at(row)).toBeInViewport({ ratio: 0.99 });
-  await expect(lab.at('choose-none')).not.toBeInViewport();
+  await expect(lab.at('compared-none').locator('.compared-verdict')).toHaveText('Broken: No double charge');
+  await expect(lab.at('run-timeline')).toHaveCount(2);
+  for (const row of ['compared-none', 'compared-inbox']) await expect(lab.at(row).getByTestId('share')).toBeInViewport({ ratio: 1 });
+  expect(await sharedMarkdown(lab.at('compared-none'))).toMatch(/^## Broken: No double charge\n[^]*Inbox\. In one transaction/);
+  expect(await sharedMarkdown(lab.at('compared-inbox'))).toMatch(/^## Every invariant holds\n[^]*in the inbox and skipped it/);
 });
 
 test('a row says that its run is starting, and then names its database', async ({ lab, page }) => {

@@ -1,11 +1,13 @@
 // A run as files to take along.
 import { readFile } from 'node:fs/promises';
 import { expect, test } from './lab.js';
+import { parseDiagrams } from './mermaid.js';
+import { sharedMarkdown, sharedSvg } from './share.js';
 import { WORDING } from './wording.js';
 
 test('a run is saved as one file that shows verdict, picture and SQL without a server', async ({ lab, context }) => {
   await lab.breaks();
-  await lab.open(`/runs/${lab.runId()}`);
+  await lab.open(`/runs/${lab.runId()}?detail=all`);
   const waiting = lab.page.waitForEvent('download');
   await lab.at('export').click();
   const download = await waiting;
@@ -14,9 +16,8 @@ test('a run is saved as one file that shows verdict, picture and SQL without a s
   const page = await context.newPage();
   await context.setOffline(true);
   await page.setContent(html);
-  await expect(page.getByRole('heading', { name: WORDING.verdictBroken })).toBeVisible();
-  await expect(page.getByRole('img')).toBeVisible();
-  await expect(page.locator('.legend')).toContainText(WORDING.blindWriteLegend);
+  await expect(page.getByRole('img', { name: 'Broken: No lost update' })).toBeVisible();
+  await expect(page.getByRole('img')).toContainText('Optimistic locking.');
   await expect(page.locator('pre').filter({ hasText: 'update stock set quantity' }).first()).toBeVisible();
   await page.locator('.judgements a').first().click();
   await expect(page.locator('li:target')).toHaveCount(1);
@@ -24,7 +25,7 @@ test('a run is saved as one file that shows verdict, picture and SQL without a s
 
 test('a run is saved as steps for the shells of its own database', async ({ lab }) => {
   await lab.breaks();
-  await lab.open(`/runs/${lab.runId()}`);
+  await lab.open(`/runs/${lab.runId()}?detail=all`);
   const waiting = lab.page.waitForEvent('download');
   await expect(lab.at('export-steps')).toHaveText(WORDING.sqliteSteps);
   await lab.at('export-steps').click();
@@ -32,25 +33,33 @@ test('a run is saved as steps for the shells of its own database', async ({ lab 
   expect(steps).toMatch(/-- Step 3 in buyer-1: buyer-1 reads/);
 });
 
-test('the picture of a dark page is light on paper, and dark again afterwards', async ({ lab }) => {
-  await lab.page.emulateMedia({ colorScheme: 'dark' });
-  await lab.breaks();
-  await lab.at('section-steps').click();
-  const canvas = lab.page.locator('.diagram-panel canvas');
-  /** How bright its pixels are on average, from 0 to 255, as soon as the event has been answered. */
-  const after = (event: string) =>
-    canvas.evaluate(async (element: HTMLCanvasElement, event) => {
-      window.dispatchEvent(new Event(event));
-      await new Promise((go) => setTimeout(go));
-      const { data } = element.getContext('2d')!.getImageData(0, 0, element.width, element.height);
-      const green = data.filter((_, at) => at % 4 === 1 && data[at + 2] === 255);
-      return green.reduce((sum, value) => sum + value, 0) / green.length;
-    }, event);
-  lab.watch.allow(/willReadFrequently/);
-  await expect.poll(() => after('themechange')).toBeLessThan(128);
-  expect(await after('beforeprint')).toBeGreaterThan(128);
-  await expect.poll(() => after('afterprint')).toBeLessThan(128);
+test("every lab's example has one picture for its image and its export, and Markdown that Mermaid accepts", async ({ lab, request }) => {
+  test.slow();
+  const { scenarios } = await (await request.get('/api/v1/catalog')).json();
+  expect(scenarios.length).toBeGreaterThan(0);
+  for (const { name, classic, cure } of scenarios) {
+    for (const strategy of [classic.strategy, cure]) {
+      await test.step(`${name} under ${strategy}`, async () => {
+        const started = await request.post('/api/v1/runs', { data: { ...classic, strategy, pace: 'instant' } });
+        await lab.open(`/runs/${(await started.json()).id}`);
+        const run = await lab.ends();
+        await expect(lab.at('explanation').locator('.happened')).toBeAttached();
+        const markdown = await sharedMarkdown(lab.page);
+        expect(markdown).toMatch(strategy === cure ? /^## Every invariant holds\n/ : /^## Broken: [^]*Cause[^]*Fix/);
+        await parseDiagrams(markdown);
+        const html = await (await request.get(`/api/v1/runs/${run.id}/export?as=html`)).text();
+        expect(texts(html)).toEqual(texts(await sharedSvg(lab.page)));
+      });
+    }
+  }
 });
+
+/** The lines of text in a document's picture. */
+function texts(document: string): string[] {
+  const lines = document.match(/<text\b.*?<\/text>/g) ?? [];
+  expect(lines.length).toBeGreaterThan(0);
+  return lines;
+}
 
 test('whoever asks for steps that nobody can type reads why, and is led back', async ({ lab }) => {
   lab.watch.allow(/409/);

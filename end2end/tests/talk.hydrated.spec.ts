@@ -53,7 +53,7 @@ test('a screen that follows shows runs side by side', async ({ lab, context }) =
   const screen = await context.newPage();
   await screen.goto('/follow');
   await expect(screen).toHaveURL(/\/compare\?.*runs=.*follow=1$/);
-  await expect(screen.locator('.contenders canvas')).toHaveCount(2);
+  await expect(screen.getByTestId('run-timeline')).toHaveCount(2);
 });
 
 test('a presentation asks the room before its run, and goes on as one', async ({ lab }) => {

@@ -58,7 +58,7 @@ pub struct AppState {
     pub waiting: Arc<Semaphore>,
     /// The counters for Prometheus.
     pub metrics: Arc<Metrics>,
-    /// The sample runs for the pages' diagrams.
+    /// The sample runs for the pages' pictures.
     pub samples: Arc<Samples>,
     /// Cancelled when the server must stop. Without it, an open websocket would keep the server running for ever.
     pub stop: CancellationToken,

@@ -1,10 +1,10 @@
-//! Shows several strategies side by side on the same schedule, with one shared clock.
+//! Shows several strategies side by side on the same schedule.
 
-mod cards;
 mod divergence;
 mod outcomes;
+mod rows;
 mod state;
-mod verdicts;
+mod tabs;
 
 use std::rc::Rc;
 
@@ -14,8 +14,6 @@ use web_sys::KeyboardEvent;
 
 pub use self::state::address_of;
 
-use self::cards::{ClockBar, RunCards};
-use self::outcomes::Outcomes;
 use self::state::Comparison;
 use super::controls::not_on;
 use super::summary;
@@ -27,13 +25,13 @@ use crate::labs::state::CatalogHandle;
 use crate::labs::state::draft::{Draft, START_KEY};
 use crate::labs::state::form::Form;
 use crate::platform::browser;
-use crate::platform::reactive::{Each, attribute, effect, flag, piece, text};
+use crate::platform::reactive::{Each, attribute, effect, flag, piece, press, text};
 use crate::routes::address::{self, PRESENT_KEY, listed, value};
 use crate::routes::following;
 use crate::routes::not_found::Lost;
 use crate::routes::page_data::{COMPARED_MAX, PageData};
 use crate::testids;
-use crate::ui::labels::{DATABASE, NAME, PACE, SEED, STRATEGY};
+use crate::ui::labels::{DATABASE, END_PRESENTATION, NAME, PACE, PRESENT, SEED, STRATEGY};
 
 /// The introduction.
 const ABOUT: &str = "Real runs with the same data, seed and faults. Only the strategy differs.";
@@ -108,14 +106,11 @@ fn CompareBody(board: Comparison, catalog: CatalogHandle) -> impl IntoView {
     let is_following = following::is_follower();
     let query = address::query();
     board.presenting.set(is_following || value(&query, PRESENT_KEY).is_some());
-    board.apply_view(address::parse_view(&query));
     keys::listen(Rc::new(move |event| run_shortcut(event, board)));
-    keys::leave_space_to_the_page();
     if !is_following {
         // A follower's URL must stay the one that it was sent to.
         board.keep_address();
     }
-    board.sync_clock();
     let is_idle = move || board.contenders.with(Vec::is_empty) && !board.is_busy();
     super::clicker::offer_run(is_idle, move || board.run());
     // A presentation hides the form and starts at the top.
@@ -133,7 +128,7 @@ fn CompareBody(board: Comparison, catalog: CatalogHandle) -> impl IntoView {
         });
     }
     following::publish_changes(move || board.seen());
-    following::follow_presenter(move |look| board.apply_view(look));
+    following::follow_presenter(move |look| board.apply_view(&look));
     let title = {
         let lab = board.form.lab();
         catalog.with_value(|catalog| catalog.lab(&lab).map(|card| card.title.clone()).unwrap_or_default())
@@ -149,10 +144,17 @@ fn CompareBody(board: Comparison, catalog: CatalogHandle) -> impl IntoView {
             <div class="page-head">
                 <h1>{title}", side by side"</h1>
                 <p><strong data-testid=testids::COMPARED_IN>{text(move || scenario(board, catalog))}</strong>{ABOUT}</p>
+                <button
+                    type="button"
+                    class="button present-button"
+                    data-testid=testids::PRESENT
+                    on:click=press(move || board.toggle_presenting())
+                >
+                    {text(move || if board.presenting.get() { END_PRESENTATION } else { PRESENT })}
+                </button>
             </div>
-            <ClockBar board />
-            {verdicts::rows(board)}
-            <Outcomes board catalog />
+            {rows::rows(board)}
+            {tabs::tabs(board)}
             <form
                 class="panel compare-form"
                 aria-label="What to compare"
@@ -172,7 +174,6 @@ fn CompareBody(board: Comparison, catalog: CatalogHandle) -> impl IntoView {
                 <SharedSettings board catalog />
                 {hidden_settings(board)}
             </form>
-            <RunCards board catalog />
         </div>
     }
 }
@@ -187,18 +188,8 @@ fn scenario(board: Comparison, catalog: CatalogHandle) -> String {
 
 /// Executes a key's shortcut. Returns `false` if it has none.
 fn run_shortcut(event: &KeyboardEvent, board: Comparison) -> bool {
-    let key = event.key();
-    let moves_clock = !matches!(key.as_str(), "p" | "Escape");
-    if moves_clock && board.contenders.with_untracked(Vec::is_empty) {
-        return false;
-    }
-    match key.as_str() {
-        " " => board.toggle_clock(),
-        "ArrowLeft" => board.step(false),
-        "ArrowRight" => board.step(true),
-        "Home" => board.set_clock(0),
-        "End" => board.set_clock(u64::MAX),
-        "p" => board.presenting.update(|presenting| *presenting = !*presenting),
+    match event.key().as_str() {
+        "p" => board.toggle_presenting(),
         "Escape" => {
             board.presenting.set(false);
             board.clear_marks();

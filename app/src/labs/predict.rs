@@ -6,7 +6,7 @@ use model::journal::verdict::{Evidence, Ruling, Verdict};
 
 use super::panels::explanation;
 use crate::labs::state::replay::Replay;
-use crate::pictures::diagram::picture::decisive;
+use crate::pictures::run_timeline::decisive;
 use crate::platform::browser;
 use crate::platform::reactive::{effect, piece, press, text};
 use crate::testids;

@@ -11,9 +11,10 @@ use model::teaching::lesson_file::Question;
 use serde::{Deserialize, Serialize};
 
 use crate::client::transport::{self, Failure, Method};
-use crate::pictures::diagram::picture::decisive;
+use crate::labs::story::{Findings, Reasons};
 use crate::pictures::run_timeline::labels::{Run, asked};
-use crate::pictures::run_timeline::{Focus, RunPicture, verdict_of};
+use crate::pictures::run_timeline::{Focus, RunPicture, decisive, verdict_of};
+use crate::pictures::share::Story;
 
 pub(crate) const RETRY: &str = "Try again";
 
@@ -27,6 +28,9 @@ pub struct Recording {
     pub right: Option<usize>,
     /// `None` if the server lacks the run's database.
     pub(crate) picture: Option<RunPicture>,
+    /// The words of the run's story. `None` if the run is not drawn to its end.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    findings: Option<Findings>,
 }
 
 impl Recording {
@@ -42,12 +46,13 @@ impl Recording {
             let deciding = deciding_seq(entries, catalog).unwrap_or_default();
             picture.ask_after(entries.partition_point(|entry| entry.seq < deciding), asked(&run, None));
         }
-        Some(Self { right, picture: Some(picture) })
+        Some(Self { right, picture: Some(picture), findings: Some(findings(entries, catalog)) })
     }
 
     /// Draws the run that a lab opens on.
     pub fn of_example(entries: &[Entry], catalog: &Catalog) -> Self {
-        Self { right: None, picture: Some(RunPicture::of(entries, &Focus::WHOLE, Some(catalog))) }
+        let picture = RunPicture::of(entries, &Focus::WHOLE, Some(catalog));
+        Self { right: None, picture: Some(picture), findings: Some(findings(entries, catalog)) }
     }
 
     /// Draws the first `shown` entries of a run, as a question about what follows them.
@@ -56,7 +61,12 @@ impl Recording {
         let actor = future.iter().chain(past.iter().rev()).find_map(|entry| entry.actor.as_deref())?;
         let mut picture = RunPicture::of_beginning(past, entries, &Focus::WHOLE, None);
         picture.announce(actor, asked(&Run::of(entries)?, None));
-        Some(Self { right: None, picture: Some(picture) })
+        Some(Self { right: None, picture: Some(picture), findings: None })
+    }
+
+    /// The story of the whole run, which gives away the answer to its question.
+    pub(crate) fn story(&self) -> Option<Story> {
+        Some(self.findings.as_ref()?.story(self.picture.as_ref()?, None))
     }
 
     /// Renders the run up to the step that its question asks about.
@@ -74,7 +84,7 @@ impl Recording {
 
     /// Stands for a question whose database the server lacks. `right` is the answer that its file marks.
     pub fn without_run(right: usize) -> Self {
-        Self { right: Some(right), picture: None }
+        Self { right: Some(right), picture: None, findings: None }
     }
 
     /// Returns the recording that the document has under this key.
@@ -90,6 +100,11 @@ impl Recording {
     pub(crate) async fn fetch(key: &str) -> Result<Self, Failure> {
         transport::call(Method::Get, &format!("/question-runs/{key}"), None).await?.parse()
     }
+}
+
+fn findings(entries: &[Entry], catalog: &Catalog) -> Findings {
+    let reasons = model::explanation::explain(entries, catalog).as_ref().map(Reasons::of).unwrap_or_default();
+    Findings::of(entries, verdict_of(entries), reasons, catalog)
 }
 
 /// The first entry that shows the outcome: a violation, or a protection that takes effect. If there is neither, the last write.

@@ -1,4 +1,4 @@
-//! Stores the view of a run (position, selected entry and diagram) in the page's URL, so that it can be linked.
+//! Stores the view of a run (position, selected entry and picture) in the page's URL, so that it can be linked.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,7 +7,6 @@ use leptos::prelude::*;
 use model::journal::wire::{View, ViewState};
 pub use model::spec::query::encode;
 
-use crate::labs::state::draft::{ALL_DETAIL, DETAIL_KEY, PICKED_KEY, PICTURE_KEY, SHOWN_KEY};
 use crate::platform::browser;
 use crate::platform::reactive::effect;
 use crate::platform::static_site::StaticSite;
@@ -18,7 +17,19 @@ pub type Pairs = Vec<(String, String)>;
 pub type LivePairs = Arc<dyn Fn() -> Pairs + Send + Sync>;
 
 /// The key that opens a page as a presentation.
-pub(crate) const PRESENT_KEY: &str = "present";
+pub const PRESENT_KEY: &str = "present";
+/// The key of the number of entries that are shown.
+pub const SHOWN_KEY: &str = "shown";
+/// The key of the selected entry.
+pub const PICKED_KEY: &str = "picked";
+/// The key that chooses between a run's timeline and its code.
+pub const PICTURE_KEY: &str = "picture";
+/// Names the tab that is open at first.
+pub const SECTION_KEY: &str = "section";
+/// With the value [`ALL_DETAIL`], a page opens every group of settings and every tab.
+pub const DETAIL_KEY: &str = "detail";
+/// The only value of [`DETAIL_KEY`] that has an effect.
+pub(crate) const ALL_DETAIL: &str = "all";
 
 /// The minimum time between two changes of the address: browsers refuse more than 100 changes in 30 seconds.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(500);
@@ -127,14 +138,17 @@ mod tests {
         }
         assert!(pairs(&ViewState::default(), false).is_empty());
         assert_eq!(
-            encode(&pairs(&ViewState { picked: Some(9), picture: View::Map, ..ViewState::default() }, false)),
-            "?picked=9&picture=map"
+            encode(&pairs(
+                &ViewState { picked: Some(9), picture: View::Code, ..ViewState::default() },
+                false
+            )),
+            "?picked=9&picture=code"
         );
     }
 
     #[test]
     fn name_that_is_no_view_gives_the_default_one() {
-        for name in ["sql", "flow", "both", "mosaic"] {
+        for name in ["map", "sql", "flow", "both", "mosaic"] {
             assert_eq!(parse_view(&[(PICTURE_KEY.to_owned(), name.to_owned())]), ViewState::default());
         }
     }

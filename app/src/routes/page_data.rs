@@ -8,7 +8,7 @@ use model::journal::wire::RunSummary;
 use model::spec::catalog::Catalog;
 use serde::{Deserialize, Serialize};
 
-/// The most runs in a comparison. Each needs a diagram that is still readable.
+/// The most runs in a comparison. Each has a row with its timeline.
 pub const COMPARED_MAX: usize = 6;
 /// The id of the script element that holds the [`super::route::Visit`].
 pub(crate) const VISIT_ELEMENT: &str = "visit";

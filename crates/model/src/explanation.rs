@@ -337,6 +337,17 @@ pub struct Suggestion {
     #[serde(skip)]
     #[cfg_attr(feature = "schema", schemars(skip))]
     pub spec: Option<Spec>,
+    /// If the suggestion prevents what broke: the change and how it works, without a word about the suggested run.
+    #[serde(skip)]
+    #[cfg_attr(feature = "schema", schemars(skip))]
+    pub fix: Option<String>,
+}
+
+impl Suggestion {
+    /// Marks the suggestion as a fix. Its text so far must say how `change` works.
+    fn fixing_by(self, change: &str) -> Self {
+        Self { fix: Some(format!("{change}. {}", self.text)), ..self }
+    }
 }
 
 impl Sentence {

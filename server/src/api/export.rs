@@ -27,7 +27,7 @@ pub(crate) const EXPORT: Call = Call {
     method: Method::GET,
     path: "/api/v1/runs/{id}/export",
     summary: "Export a run as HTML or as SQL steps",
-    text: "`html` returns one printable file with the verdict, the diagram and every entry with its SQL. It \
+    text: "`html` returns one printable file with the verdict, the timeline and every entry with its SQL. It \
            needs no server and runs no script. `psql` and `sqlite3` return the run's exact statements as \
            numbered steps, to type into one terminal per actor. Events outside the database appear as \
            comments.",

@@ -71,7 +71,11 @@ pub(crate) const LEAD: Call = Call {
             text: "The highlighted evidence entries, in order.",
             takes: ParameterType::Text("3,5"),
         },
-        Parameter { name: "picture", text: "The diagram type.", takes: ParameterType::Name(&View::NAMES) },
+        Parameter {
+            name: "picture",
+            text: "The view: `code`, or the timeline for any other name.",
+            takes: ParameterType::Name(&View::NAMES),
+        },
     ],
     body: None,
     answers: &[SuccessResponse {

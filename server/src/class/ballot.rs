@@ -33,7 +33,7 @@ pub(crate) struct Question {
     link: String,
     /// The spec of the run that is voted on.
     pub spec: Spec,
-    /// The diagram type in which to show the run.
+    /// The view in which to show the run.
     pub picture: View,
     /// The HTML of the run's beginning, if it has any. It is drawn on first use and shared by all copies of the question.
     pub(super) preview: Arc<OnceCell<Option<String>>>,
@@ -103,7 +103,7 @@ impl Question {
         self.shown_result.is_some()
     }
 
-    /// Whether the run is played on the voting page. A lab's run, or one with another diagram, opens its own page.
+    /// Whether the run is played on the voting page. A lab's run, or one that shows its code, opens its own page.
     pub(super) fn plays_in_place(&self) -> bool {
         self.lesson.is_some() && self.picture == View::Lanes
     }

@@ -6,7 +6,8 @@ mod wording;
 
 use std::time::Duration;
 
-use app::labs::state::draft::{PICTURE_KEY, PRESENTED};
+use app::labs::state::draft::PRESENTED;
+use app::routes::address::PICTURE_KEY;
 use axum::Router;
 use axum::extract::{Form, RawQuery, State};
 use axum::http::HeaderMap;
@@ -431,7 +432,7 @@ async fn ask(
     }
 }
 
-/// Returns the diagram type that a lab page's address selects.
+/// Returns the view that a lab page's address selects.
 pub(super) fn picture_of(link: &str) -> View {
     View::named(&query_value(link, PICTURE_KEY).unwrap_or_default())
 }

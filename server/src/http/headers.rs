@@ -37,7 +37,7 @@ fn set_policy(headers: &mut HeaderMap, policy: &str) {
 }
 
 /// Builds the content security policy, which allows only this server. Leptos' inline scripts carry the nonce, wasm
-/// needs its own keyword, and the diagram sets computed positions in style attributes.
+/// needs its own keyword, and the timeline sets computed positions in style attributes.
 fn policy(nonce: &Nonce) -> String {
     [
         "default-src 'none'",

@@ -53,11 +53,21 @@ pub(super) fn add_challenge_lessons(excerpt: &mut Catalog, all: &Catalog, challe
     }
 }
 
-/// Gives an excerpt the failures on PostgreSQL that SQLite hides, without their counterexamples.
+/// Gives an excerpt the guarantees of each invariant whose failure on PostgreSQL SQLite hides, without their runs.
 pub(super) fn add_hidden_failures(excerpt: &mut Catalog, all: &Catalog) {
     for (short, card) in excerpt.strategies.iter_mut().zip(&all.strategies) {
-        let hidden = card.guarantees.iter().filter(|guarantee| card.is_hidden_by_sqlite(guarantee));
-        short.guarantees.extend(hidden.map(|failure| Guarantee { witness: None, ..failure.clone() }));
+        let hidden: Vec<&Guarantee> =
+            card.guarantees.iter().filter(|guarantee| card.is_hidden_by_sqlite(guarantee)).collect();
+        let related = card.guarantees.iter().filter(|guarantee| {
+            hidden.iter().any(|failure| {
+                failure.scenario == guarantee.scenario && failure.invariant == guarantee.invariant
+            })
+        });
+        short.guarantees.extend(related.map(|guarantee| Guarantee {
+            witness: None,
+            trial: None,
+            ..guarantee.clone()
+        }));
     }
 }
 

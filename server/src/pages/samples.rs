@@ -41,7 +41,7 @@ pub struct Samples {
 }
 
 impl Samples {
-    /// Runs each lab's first classic failure in turn. One that fails to start gets no diagram.
+    /// Runs each lab's first classic failure in turn. One that fails to start gets no picture.
     pub async fn make(&self, lab: &LabRunner) {
         for example in examples(&lab.catalog()) {
             let scenario = example.scenario.clone();

@@ -90,8 +90,8 @@ async fn only_the_teacher_sets_the_view_state() {
     let run = start(&server, QUICK, (TEACHER, &teacher)).await;
     let followed =
         async || -> Followed { server.send("GET /api/v1/follow", &[(JOIN, &code)], b"").await.json() };
-    let look = format!("PUT /api/v1/follow?page=/runs/{run}&shown=5&picked=3&lit=2,4&picture=map");
-    let seen = ViewState { shown: Some(5), picked: Some(3), lit: vec![2, 4], picture: View::Map };
+    let look = format!("PUT /api/v1/follow?page=/runs/{run}&shown=5&picked=3&lit=2,4&picture=code");
+    let seen = ViewState { shown: Some(5), picked: Some(3), lit: vec![2, 4], picture: View::Code };
     assert_eq!(server.send(&look, &[(JOIN, &code)], b"").await.status, 200);
     assert_eq!(followed().await.look, ViewState::default());
     assert_eq!(server.send(&look, &[(TEACHER, &teacher)], b"").await.status, 200);

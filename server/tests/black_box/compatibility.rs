@@ -140,9 +140,14 @@ async fn check_data_folder(release: Release) {
         let journal = server.get(&format!("/api/v1/runs/{id}/journal")).await;
         assert_eq!(journal.body, text(&old["journal"]), "{what}");
         assert_eq!(server.feed(id, 0).await.entries().await.len(), old["entries"], "{what}");
-        for path in
-            [format!("/runs/{id}"), format!("/api/v1/runs/{id}/story"), format!("/api/v1/runs/{id}/export")]
-        {
+        let lab = text(&run["spec"]["lab"]);
+        for path in [
+            format!("/runs/{id}"),
+            format!("/runs/{id}?picture=map"),
+            format!("/compare?lab={lab}&runs={id}&shown=5"),
+            format!("/api/v1/runs/{id}/story"),
+            format!("/api/v1/runs/{id}/export"),
+        ] {
             assert_eq!(server.get(&path).await.status, 200, "{what}: {path}");
         }
     }

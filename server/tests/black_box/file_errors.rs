@@ -59,7 +59,18 @@ fn doctor_finds_broken_talk_links() {
             "/compare?strategies=prayer",
         ]),
     );
-    let found = ["/", "/lessons/two-rows", "/compare?lab=outbox", "/runs/some-run", "/room/syntax#top"];
+    let found = [
+        "/",
+        "/lessons/two-rows",
+        "/compare?lab=outbox",
+        "/runs/some-run",
+        "/room/syntax#top",
+        // Stored talks ask for the map, and for a moment of a comparison.
+        "/lessons/out-of-order?part=1&picture=map",
+        "/labs/messages?picture=map&shown=3",
+        "/runs/some-run?picture=map&picked=3&section=checks",
+        "/compare?lab=outbox&shown=5000",
+    ];
     let found = folder.file("found.json", &talk(&found));
     let doctor = |talk| ["doctor", "--listen", "127.0.0.1:0", "--playlist", talk];
     let facts = ["there is no lesson \"nothing\"", "/nowhere?present=1", "workload.buyers is 900", "prayer"];

@@ -5,62 +5,75 @@ use model::checks::mail::is_relay;
 use model::journal::event::{Entry, Event, OperationKind, RowRef};
 use model::view::tables::is_rolled_back;
 
-use super::cards::PICTURES;
-use super::state::ComparedRun;
+use super::rows::row_id;
+use super::state::{ComparedRun, Comparison};
 use crate::labs::compare;
 use crate::platform::browser;
-use crate::platform::reactive::{Each, press};
+use crate::platform::reactive::press;
 
 /// Explains a divergence.
 const DIVERGENCES_ABOUT: &str = "The first action in which two runs differ. Until then, both wrote the same rows \
     and returned the same responses, possibly to different actors.";
 /// Highlights the two diverging entries.
-const MARK_IT: &str = "Mark it in the diagrams";
+const MARK_IT: &str = "Mark it in the timelines";
 /// Follows a write that both runs make, but only one commits.
 const FATES: [&str; 2] = [" It will be committed.", " It will be rolled back."];
 
-/// For each run but the first: its first action that differs from the first run, beside that run's action.
-#[component]
-pub fn Divergences(
-    /// The runs, with the titles of their strategies.
-    runs: Vec<(String, ComparedRun)>,
-    /// The strategy that is shown beside the first one.
-    beside: RwSignal<String>,
-) -> impl IntoView {
-    let all: Vec<_> = runs.iter().map(|(_, run)| run.replay.selected).collect();
-    let described = runs.split_first().map(|((first, one), others)| {
-        let divergence = |(title, other): &(String, ComparedRun)| {
-            let Divergence { first_seq, other_seq, kept } = divergence(one, other)?;
-            let described = |run: &ComparedRun, seq: Option<u64>| {
-                seq.and_then(|seq| run.replay.entry(seq)).map_or_else(|| "nothing more.".to_owned(), |entry| run.replay.said(&entry))
-            };
-            let mut sides = [(first, described(one, first_seq)), (title, described(other, other_seq))];
-            if let Some(is_first_kept) = kept {
-                sides[0].1 += FATES[usize::from(!is_first_kept)];
-                sides[1].1 += FATES[usize::from(is_first_kept)];
-            }
-            let sides = sides.map(|(title, described)| view! { <dt>{title.clone()}</dt><dd>{described}</dd> }).each();
-            let strategy = other.strategy.clone();
-            let (all, one, other) = (all.clone(), one.replay, other.replay);
-            let mark = press(move || {
-                all.iter().for_each(|selected| selected.set(None));
-                beside.set(strategy.clone());
-                one.selected.set(first_seq);
-                // If that run has already ended, mark its last entry.
-                other.selected.set(other_seq.or(Some(other.last_seq())));
-                browser::scroll_soon(PICTURES, true);
-            });
-            Some(view! { <li><dl>{sides}</dl><button type="button" class="link-button" aria-label=compare::named(MARK_IT, title) on:click=mark>{MARK_IT}</button></li> })
+/// Renders, for each run but the first, its first action that differs from the first run (tracked).
+pub(super) fn divergences(board: Comparison) -> AnyView {
+    let runs = board.contenders.get();
+    let note = |text: &'static str| view! { <p class="quiet">{text}</p> }.into_any();
+    // A partly loaded run cannot be compared to its end.
+    if !runs.iter().all(is_loaded) {
+        return note("Runs are compared once their whole journals are loaded.");
+    }
+    let Some((first, others)) = runs.split_first() else { return ().into_any() };
+    let items: Vec<AnyView> = others.iter().filter_map(|other| item(board, first, other)).collect();
+    if items.is_empty() {
+        return note("The runs wrote the same rows and returned the same responses.");
+    }
+    view! { {note(DIVERGENCES_ABOUT)}<ul class="partings">{items}</ul> }.into_any()
+}
+
+/// Whether the page has the run's whole journal (tracked).
+fn is_loaded(run: &ComparedRun) -> bool {
+    run.replay.count.track();
+    run.replay
+        .with_entries(|entries| entries.last().is_some_and(|last| matches!(last.event, Event::Verdict(_))))
+}
+
+/// Renders the two actions in which two runs first differ, if they do.
+fn item(board: Comparison, first: &ComparedRun, other: &ComparedRun) -> Option<AnyView> {
+    let Divergence { first_seq, other_seq, kept } = divergence(first, other)?;
+    let side = |run: &ComparedRun, seq: Option<u64>, is_kept: Option<bool>| {
+        let mut action = match seq.and_then(|seq| run.replay.entry(seq)) {
+            Some(entry) => run.replay.said(&entry),
+            None => "nothing more.".to_owned(),
         };
-        others.iter().filter_map(divergence).each()
-    });
-    described.filter(|described| !described.is_empty()).map(|described| {
-        view! {
-            <h3 class="partings-title">"Where the runs diverge"</h3>
-            <p class="quiet">{DIVERGENCES_ABOUT}</p>
-            <ul class="partings">{described}</ul>
+        action.extend(is_kept.map(|is_kept| FATES[usize::from(!is_kept)]));
+        view! { <dt>{run.title(board.form.catalog)}</dt><dd>{action}</dd> }
+    };
+    let marks = [
+        (first.replay, first_seq),
+        // If that run has already ended, mark its last entry.
+        (other.replay, other_seq.or(Some(other.replay.last_seq()))),
+    ];
+    let row = row_id(&first.strategy);
+    let mark = press(move || {
+        board.clear_marks();
+        for (replay, seq) in marks {
+            replay.selected.set(seq);
         }
-    })
+        browser::scroll_soon(&row, true);
+    });
+    let label = compare::named(MARK_IT, &other.title(board.form.catalog));
+    let item = view! {
+        <li>
+            <dl>{side(first, first_seq, kept)}{side(other, other_seq, kept.map(|kept| !kept))}</dl>
+            <button type="button" class="link-button" aria-label=label on:click=mark>{MARK_IT}</button>
+        </li>
+    };
+    Some(item.into_any())
 }
 
 /// The entries of the first actions in which two runs differ; none for a run that has already ended.

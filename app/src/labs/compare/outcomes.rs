@@ -2,11 +2,9 @@
 
 use leptos::prelude::*;
 use model::checks::outbox_drained::NO_ROW;
-use model::journal::event::Event;
 use model::journal::metrics::Metrics;
 use model::journal::verdict::{Judgement, Ruling, Verdict};
 
-use super::divergence::Divergences;
 use super::state::{ComparedRun, Comparison};
 use crate::labs::panels::explanation;
 use crate::labs::panels::metrics::labels::{
@@ -15,7 +13,7 @@ use crate::labs::panels::metrics::labels::{
 };
 use crate::labs::state::CatalogHandle;
 use crate::learn::challenges::links::invariant_title;
-use crate::platform::reactive::{Each, piece};
+use crate::platform::reactive::Each;
 use crate::testids;
 use crate::ui::icon::{Icon, Sign};
 use crate::ui::labels::{CONFLICTS, CRASHES, FIRST_TO_LAST, LOCK_WAITS, RETRIES, WASTED, ruling};
@@ -26,64 +24,35 @@ const METRICS_TEXT: &str = "Scheduled runs use virtual time, which compares the 
     measure the database. The interleaving is the same only while the steps are the same: waits and retries add \
     steps.";
 
-/// The tables of verdicts and metrics, once the clock has reached the end.
-#[component]
-pub fn Outcomes(
-    /// The page's state.
-    board: Comparison,
-    /// The catalog.
-    catalog: CatalogHandle,
-) -> impl IntoView {
-    let panel = piece(move || {
-        let judged: Vec<(String, Verdict)> = board.contenders.with(|contenders| {
-            let judged = |ComparedRun { strategy, replay }: &ComparedRun| {
-                replay.verdict.get().map(|verdict| (strategy.clone(), verdict))
-            };
-            contenders.iter().filter_map(judged).collect()
-        });
-        let scenario = board.form.value("scenario");
-        // Before the clock reaches the end, the table would give it away.
-        let is_at_end = board.clock.get().is_none();
-        let title = |strategy: &str| {
-            catalog.with_value(|catalog| {
-                catalog
-                    .strategy(&scenario, strategy)
-                    .map_or_else(|| strategy.to_owned(), |card| card.title.clone())
-            })
-        };
-        // A partly loaded run cannot be compared to its end.
-        let is_loaded = |run: &ComparedRun| {
-            run.replay.count.track();
-            run.replay.with_entries(|entries| {
-                entries.last().is_some_and(|last| matches!(last.event, Event::Verdict(_)))
-            })
-        };
-        let runs = board.contenders.with(|contenders| {
-            let named = contenders.iter().map(|run| (title(&run.strategy), run.clone()));
-            if contenders.iter().all(is_loaded) { named.collect() } else { Vec::new() }
-        });
-        let is_live = board.contenders.with(|contenders| contenders.iter().any(|run| run.replay.is_live()));
-        (is_at_end && !judged.is_empty()).then(|| {
-            let titles: Vec<String> = judged.iter().map(|(strategy, _)| title(strategy)).collect();
-            // Label broken runs, so that their throughput does not look like a merit.
-            let measured = |(strategy, verdict): &(String, Verdict)| {
-                if verdict.is_broken() { format!("{} (broke)", title(strategy)) } else { title(strategy) }
-            };
-            let measured: Vec<String> = judged.iter().map(measured).collect();
-            view! {
-                <section class="panel outcomes" aria-labelledby="outcomes-title">
-                    <h2 id="outcomes-title">"Results"</h2>
-                    <div class="outcome-tables" data-testid=testids::OUTCOMES>
-                        {table("Verdict", &titles, rulings(&judged, board, catalog))}
-                        {table("Metrics", &measured, metric_rows(&judged))}
-                    </div>
-                    <Divergences runs beside=board.beside />
-                    <p class="quiet">{if is_live { SAMPLED } else { METRICS_TEXT }}</p>
-                </section>
-            }
-        })
-    });
-    view! { <div aria-live="polite">{panel}</div> }
+/// Renders the tables of verdicts and metrics (tracked).
+pub(super) fn outcomes(board: Comparison) -> AnyView {
+    let catalog = board.form.catalog;
+    let runs = board.contenders.get();
+    let mut judged: Vec<(String, Verdict)> = Vec::new();
+    let mut titles = Vec::new();
+    let mut metric_titles = Vec::new();
+    for run in &runs {
+        let Some(verdict) = run.replay.verdict.get() else { continue };
+        let title = run.title(catalog);
+        // Label broken runs, so that their throughput does not look like a merit.
+        metric_titles.push(if verdict.is_broken() { format!("{title} (broke)") } else { title.clone() });
+        titles.push(title);
+        judged.push((run.strategy.clone(), verdict));
+    }
+    if judged.is_empty() {
+        return view! { <p class="quiet">"The results appear when a run ends."</p> }.into_any();
+    }
+    let is_live = runs.iter().any(|run| run.replay.is_live());
+    view! {
+        <div class="outcomes">
+            <div class="outcome-tables" data-testid=testids::OUTCOMES>
+                {table("Verdict", &titles, rulings(&judged, board, catalog))}
+                {table("Metrics", &metric_titles, metric_rows(&judged))}
+            </div>
+            <p class="quiet">{if is_live { SAMPLED } else { METRICS_TEXT }}</p>
+        </div>
+    }
+    .into_any()
 }
 
 /// The number of metrics.

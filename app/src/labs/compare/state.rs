@@ -1,6 +1,4 @@
-//! Holds the comparison page's state: the strategies, their runs and the shared clock.
-
-mod clock;
+//! Holds the comparison page's state: the strategies and their runs.
 
 use std::sync::Arc;
 
@@ -10,21 +8,19 @@ use model::journal::wire::{RunState, RunSummary, ViewState};
 use model::spec::catalog::Catalog;
 use model::spec::{Pace, Spec};
 
+use super::tabs::Tab;
 use crate::client::runs;
 use crate::labs::compare;
 use crate::labs::run::start_feed;
 use crate::labs::state::draft::START_KEY;
-use crate::labs::state::feed;
 use crate::labs::state::form::Form;
 use crate::labs::state::replay::Replay;
+use crate::labs::state::{CatalogHandle, feed};
 use crate::platform::browser;
 use crate::platform::reactive::effect;
-use crate::routes::address::{self, Pairs, encode};
+use crate::routes::address::{self, ALL_DETAIL, DETAIL_KEY, Pairs, SECTION_KEY, encode};
 use crate::routes::page_data::{COMPARED_MAX, EmbeddedRun};
 use crate::ui::labels;
-
-/// The id of the clock, above the runs.
-pub const CLOCK: &str = "clock";
 
 /// One strategy and its run.
 #[derive(Debug, Clone)]
@@ -33,6 +29,15 @@ pub struct ComparedRun {
     pub strategy: String,
     /// The strategy's run.
     pub replay: Replay,
+}
+
+impl ComparedRun {
+    /// The strategy's title in the run's scenario; the form may show another scenario by now.
+    pub fn title(&self, catalog: CatalogHandle) -> String {
+        let scenario = self.replay.run.with_untracked(|run| Some(run.as_ref()?.spec.scenario.clone()));
+        let title = |catalog: &Catalog| Some(catalog.strategy(&scenario?, &self.strategy)?.title.clone());
+        catalog.with_value(title).unwrap_or_else(|| self.strategy.clone())
+    }
 }
 
 /// The page's state. Copies refer to the same state.
@@ -44,21 +49,13 @@ pub struct Comparison {
     pub chosen: RwSignal<Vec<String>>,
     /// The runs on the screen.
     pub contenders: RwSignal<Vec<ComparedRun>>,
-    /// The run time up to which all runs are shown. `None` shows them to their end.
-    pub clock: RwSignal<Option<u64>>,
-    /// Whether the clock is advancing.
-    pub playing: RwSignal<bool>,
-    /// Whether presentation mode is on: only the clock, the runs and the outcomes, in large type.
+    /// Whether presentation mode is on: only the runs and their results, in large type.
     pub presenting: RwSignal<bool>,
-    /// Whether each run has its own scale. On a shared scale, a quick run is a sliver beside a slow one.
-    pub fits_each: RwSignal<bool>,
-    /// The strategy whose divergence from the first is marked, and which is shown beside it; otherwise empty.
-    pub beside: RwSignal<String>,
+    /// The open tab. `None` opens all of them.
+    pub(super) tab: RwSignal<Option<Tab>>,
     /// Why a run was not started.
     pub problem: RwSignal<Option<String>>,
     is_starting: RwSignal<bool>,
-    /// Incremented to cancel the timer of the clock.
-    timer_generation: StoredValue<u64>,
     /// The URL of the displayed runs, before the form was edited for the next ones. Empty without runs.
     address: StoredValue<String>,
 }
@@ -84,14 +81,10 @@ impl Comparison {
             form,
             chosen: RwSignal::new(chosen),
             contenders: RwSignal::new(contenders),
-            clock: RwSignal::new(None),
-            playing: RwSignal::new(false),
             presenting: RwSignal::new(false),
-            fits_each: RwSignal::new(false),
-            beside: RwSignal::default(),
+            tab: RwSignal::new(Tab::in_address()),
             problem: RwSignal::new((missing > 0).then(|| gone(missing))),
             is_starting: RwSignal::new(false),
-            timer_generation: StoredValue::new(0),
             address: StoredValue::new(String::new()),
         }
     }
@@ -105,10 +98,27 @@ impl Comparison {
         });
     }
 
-    /// Clears the selection in all diagrams.
+    /// Clears the selection in all timelines.
     pub fn clear_marks(&self) {
         self.contenders.get_untracked().iter().for_each(|run| run.replay.selected.set(None));
-        self.beside.set(String::new());
+    }
+
+    /// Starts or ends the presentation.
+    pub fn toggle_presenting(&self) {
+        self.presenting.update(|presenting| *presenting = !*presenting);
+    }
+
+    /// Whether a tab's content is shown (tracked).
+    pub(super) fn is_open(&self, tab: Tab) -> bool {
+        self.tab.get().is_none_or(|open| open == tab)
+    }
+
+    /// Whether the form asks for other runs than those on the screen (tracked).
+    pub fn has_outdated_runs(&self) -> bool {
+        let specs = self.specs().unwrap_or_default();
+        let is_outdated =
+            |run: &Option<RunSummary>| run.as_ref().is_some_and(|run| !specs.contains(&run.spec));
+        self.contenders.with(|all| all.iter().any(|one| one.replay.run.with(is_outdated)))
     }
 
     /// Whether runs are starting or in progress (tracked).
@@ -128,15 +138,6 @@ impl Comparison {
         }
     }
 
-    /// The latest moment of all runs (tracked).
-    pub fn end_us(&self) -> u64 {
-        let end_us = |contender: &ComparedRun| {
-            contender.replay.count.track();
-            contender.replay.end_us()
-        };
-        self.contenders.with(|contenders| contenders.iter().map(end_us).max().unwrap_or_default())
-    }
-
     /// Runs the form's spec once for each chosen strategy.
     pub fn run(&self) {
         if untrack(|| self.is_busy()) {
@@ -152,7 +153,7 @@ impl Comparison {
         }
     }
 
-    /// Returns the spec for each strategy, at full speed. The page's clock replays the runs slowly afterwards.
+    /// Returns the spec for each strategy, at full speed.
     ///
     /// # Errors
     /// A sentence for the user, if the form is invalid.
@@ -178,7 +179,6 @@ impl Comparison {
         self.form.told.set(Vec::new());
         self.is_starting.set(true);
         self.contenders.set(Vec::new());
-        self.stop_clock();
         spawn_local(async move {
             // Start all runs before showing any, or each arrival would redraw the others.
             let mut started: Vec<(String, RunSummary)> = Vec::new();
@@ -209,7 +209,6 @@ impl Comparison {
                 feed::follow(replay, id);
                 ComparedRun { strategy, replay }
             };
-            board.beside.set(String::new());
             board.contenders.set(started.into_iter().map(shown).collect());
             board.is_starting.set(false);
             window().scroll_to_with_x_and_y(0.0, 0.0);
@@ -219,7 +218,7 @@ impl Comparison {
     fn look(&self) -> ViewState {
         let marked = |run: &ComparedRun| run.replay.selected.get().unwrap_or_default();
         let lit = self.contenders.with(|runs| runs.iter().map(marked).collect());
-        ViewState { shown: self.clock.get(), lit, ..ViewState::default() }
+        ViewState { lit, ..ViewState::default() }
     }
 
     /// Returns the comparison's URL and its current view (tracked).
@@ -233,17 +232,10 @@ impl Comparison {
         untrack(|| [browser::path(), encode(&self.query_pairs())].concat())
     }
 
-    /// Shows all runs up to the presenter's position.
-    pub fn apply_view(&self, look: ViewState) {
-        self.playing.set(false);
-        self.clock.set(look.shown);
-        // A divergence marks exactly two runs.
-        let is_pair = look.lit.first() > Some(&0) && look.lit.iter().filter(|seq| **seq > 0).count() == 2;
-        for (run, seq) in self.contenders.get_untracked().iter().zip(look.lit) {
-            run.replay.selected.set(Some(seq).filter(|seq| *seq > 0));
-            if is_pair && seq > 0 {
-                self.beside.set(run.strategy.clone());
-            }
+    /// Selects the steps that the presenter has selected.
+    pub fn apply_view(&self, look: &ViewState) {
+        for (run, &seq) in self.contenders.get_untracked().iter().zip(&look.lit) {
+            run.replay.selected.set((seq > 0).then_some(seq));
         }
     }
 
@@ -275,9 +267,13 @@ impl Comparison {
     pub fn keep_address(&self) {
         let board = *self;
         let seen = move || {
-            let mut look = board.look();
-            look.shown = look.shown.filter(|_| !board.playing.get());
-            address::pairs(&look, board.presenting.get())
+            let mut pairs = address::pairs(&ViewState::default(), board.presenting.get());
+            match board.tab.get() {
+                Some(Tab::Results) => {}
+                Some(tab) => pairs.push((SECTION_KEY.to_owned(), tab.name().to_owned())),
+                None => pairs.push((DETAIL_KEY.to_owned(), ALL_DETAIL.to_owned())),
+            }
+            pairs
         };
         address::keep_updated(Arc::new(move || board.query_pairs()), Arc::new(seen));
         effect(move || {

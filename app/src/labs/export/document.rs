@@ -1,13 +1,9 @@
 //! Exports a run as one printable HTML document that needs no server, script or network.
 
-use crate::labs::panels::diagram::LegendItems;
-use crate::labs::panels::explanation::render::{headline, pieces};
+use crate::labs::panels::explanation::render::pieces;
 use crate::labs::panels::verdict;
+use crate::labs::story::{self, Reasons};
 use crate::labs::summary;
-use crate::pictures::diagram::axis::Axis;
-use crate::pictures::diagram::labels as diagram_labels;
-use crate::pictures::diagram::picture::{DiagramOptions, Picture, View, Violation};
-use crate::pictures::diagram::svg::PictureSvg;
 use crate::pictures::sentence;
 use crate::pictures::sql::filled;
 use crate::platform::reactive::Each;
@@ -22,19 +18,12 @@ use model::view::fold::FoldedRun;
 
 /// The most entries that are listed.
 pub const ENTRIES_MAX: usize = 5_000;
-/// The most entries for which the narrower of [`PICTURE_WIDTHS`] is used.
-const SHORT_RUN_ENTRIES_MAX: usize = 60;
-/// The diagram's width for a short run and for a long one, in SVG units.
-const PICTURE_WIDTHS: [f64; 2] = [1_040.0, 1_800.0];
-/// The diagram's width on a phone.
-const PICTURE_NARROW: f64 = 360.0;
+/// The notes on the times of the entries.
+const TIME_VIRTUAL: &str = "Times are virtual: a scheduler chose the order of the steps.";
+const TIME_REAL: &str = "Times are measured.";
 /// The document's whole style sheet.
-const STYLE: &str = concat!(
-    include_str!("../../../../style/tokens.css"),
-    include_str!("../../../../style/inks.css"),
-    include_str!("../../../../style/parts/picture.css"),
-    include_str!("../../../../style/export.css"),
-);
+const STYLE: &str =
+    concat!(include_str!("../../../../style/tokens.css"), include_str!("../../../../style/export.css"),);
 /// The content security policy: the document fetches nothing and runs no script, wherever it is opened.
 const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'";
 
@@ -60,20 +49,13 @@ fn page(
     let facts = facts.into_iter().map(|(label, value)| view! { <div><dt>{label}</dt><dd>{value}</dd></div> });
     let facts = facts.each();
     let verdict = run.verdict.as_ref().map(|verdict| judgement_list(verdict, catalog));
-    let outcome = run
-        .verdict
-        .as_ref()
-        .map(|verdict| view! { <h2>"Verdict: "{summary::verdict(verdict, catalog)}</h2> });
-    let first = explanation
-        .and_then(|explanation| headline(&explanation.why))
-        .map(|first| view! { <p class="lead">{with_links(&first.text, entries.len())}</p> });
+    let reasons = explanation.map(Reasons::of).unwrap_or_default();
+    let story = story::of(entries, run.verdict.as_ref(), reasons, catalog, None);
     let left_out = usize::try_from(run.entries).unwrap_or(usize::MAX).saturating_sub(entries.len());
-    let is_cut = left_out > 0;
-    let left_out = is_cut.then(|| left_out_text(entries.len(), left_out));
+    let left_out = (left_out > 0).then(|| left_out_text(entries.len(), left_out));
     let folded = FoldedRun::of(entries);
     let items = entries.iter().map(|entry| entry_item(entry, &folded)).each();
-    let time = if run.spec.is_scheduled() { diagram_labels::TIME_VIRTUAL } else { diagram_labels::TIME_REAL };
-    let is_wide = entries.len() > SHORT_RUN_ENTRIES_MAX;
+    let time = if run.spec.is_scheduled() { TIME_VIRTUAL } else { TIME_REAL };
     view! {
         <html lang="en">
             <head>
@@ -86,12 +68,8 @@ fn page(
             </head>
             <body>
                 <h1>{title.clone()}</h1>
-                <section class:is-wide=is_wide>
-                    {outcome}
-                    {first}
-                    {diagrams(run, entries, &folded, explanation, catalog)}
-                    <p class="quiet">{time}{is_cut.then(|| picture_cut(entries.len(), run.entries))}</p>
-                </section>
+                <h2 class="headline">{story.headline.clone()}</h2>
+                <figure tabindex="0" inner_html=story.svg()></figure>
                 {explanation.map(|explanation| explanation_view(explanation, entries.len()))}
                 {verdict}
                 <h2>{labels::ASKED}</h2>
@@ -100,46 +78,11 @@ fn page(
                     {run_text(&run.id, &units::moment(run.created_ms), summary::state(run.state))}
                 </p>
                 <h2>"What happened"</h2>
-                <p class="quiet">{left_out}</p>
+                <p class="quiet">{time}" "{left_out}</p>
                 <ol class="entries">{items}</ol>
             </body>
         </html>
     }
-}
-
-/// Renders a wide and a narrow diagram; the style sheet shows one. A phone would see only the first, harmless half of
-/// the wide one.
-fn diagrams(
-    run: &RunSummary,
-    entries: &[Entry],
-    folded: &FoldedRun,
-    explanation: Option<&Explanation>,
-    catalog: &Catalog,
-) -> AnyView {
-    let width = PICTURE_WIDTHS[usize::from(entries.len() > SHORT_RUN_ENTRIES_MAX)];
-    let breaches = run.verdict.as_ref().map(|verdict| Violation::of(verdict, catalog, entries));
-    let look = DiagramOptions {
-        cited: explanation
-            .and_then(|explanation| headline(&explanation.why))
-            .map(|first| first.entries.clone())
-            .unwrap_or_default(),
-        saves: explanation
-            .iter()
-            .flat_map(|explanation| explanation.saves())
-            .map(|saved| (saved.seq, saved.words.clone()))
-            .collect(),
-        ..DiagramOptions::still(width, Axis::best_for(entries.len()), breaches.unwrap_or_default())
-    };
-    let label = summary::folded(folded);
-    let picture = Picture::of(folded, &look);
-    let narrow = Picture::of(folded, &DiagramOptions { width: PICTURE_NARROW, ..look });
-    let signs = LegendItems::of(folded, picture.columns.is_some()).told(View::Lanes);
-    view! {
-        <figure class="for-wide"><PictureSvg picture label=label.clone() /></figure>
-        <figure class="for-narrow"><PictureSvg picture=narrow label /></figure>
-        <ul class="legend" aria-label=diagram_labels::LEGEND>{signs}</ul>
-    }
-    .into_any()
 }
 
 fn judgement_list(verdict: &Verdict, catalog: &Catalog) -> AnyView {
@@ -172,7 +115,6 @@ fn explanation_view(explanation: &Explanation, listed: usize) -> AnyView {
     let guarantee = guarantee.each();
     view! {
         <h2>{labels::EXPLANATION}</h2>
-        <p class="quiet">"The numbers refer to journal entries."</p>
         <ol>{why}</ol>
         <h3>{labels::GUARANTEED}</h3>
         <ul>{guarantee}</ul>
@@ -234,17 +176,12 @@ fn found(expected: &str, found: &str) -> String {
 
 /// A reference to an entry.
 fn cited_text(seq: u64) -> String {
-    format!("(#{seq})")
+    format!("(entry {seq})")
 }
 
 /// The note for a journal that is too long to include.
 fn left_out_text(held: usize, left_out: usize) -> String {
     format!("This document has the first {held} entries; {left_out} more are only in the journal.")
-}
-
-/// The note below the diagram of such a journal.
-fn picture_cut(held: usize, all: u64) -> String {
-    format!(" The diagram shows the first {held} of {all} entries; the verdict covers all.")
 }
 
 #[cfg(test)]
@@ -278,6 +215,8 @@ mod tests {
             assert!(html.contains(&format!("id=\"entry-{}\"", entry.seq)), "{}", entry.seq);
         }
         assert_eq!(html.matches("It had not read that write.").count(), 1, "the write that loses another");
+        assert_eq!(html.matches("<svg").count(), 1, "the run is drawn once");
+        let html = html.replace("xmlns=\"http://www.w3.org/2000/svg\"", "");
         assert!(!html.contains("<script") && !html.contains("http://") && !html.contains("url("), "{html}");
     }
 }

@@ -155,7 +155,7 @@ impl Suggester<'_> {
                 (self.spec.clone(), same_schedule::Similarity::Schedule)
             };
             let spec = Spec { strategy: card.name.clone(), ..again };
-            self.step(self.titled(&card.title, same), card.idea.clone(), &spec)
+            self.step(self.titled(&card.title, same), card.idea.clone(), &spec).fixing_by(&card.title)
         })
     }
 
@@ -315,17 +315,17 @@ impl Suggester<'_> {
         };
         if is_innocent || own.is_some_and(may_break) {
             let mut fixes = alone.fixes(broken);
-            fixes
-                .iter_mut()
-                .for_each(|fix| fix.title = format!("Without the unprotected writer: {}", fix.title));
+            for fix in &mut fixes {
+                fix.title = format!("Without the unprotected writer: {}", fix.title);
+                fix.fix =
+                    fix.fix.take().map(|text| format!("{text} The unprotected writer must follow it too."));
+            }
             return fixes;
         }
-        vec![self.step(
-            "Remove the unprotected writer".to_owned(),
-            "Every writer must follow the strategy. One that bypasses it breaks most other strategies too."
-                .to_owned(),
-            &alone.again().0,
-        )]
+        let title = "Remove the unprotected writer";
+        let text =
+            "Every writer must follow the strategy. One that bypasses it breaks most other strategies too.";
+        vec![self.step(title.to_owned(), text.to_owned(), &alone.again().0).fixing_by(title)]
     }
 
     /// Suggests the same run with a higher fault rate.
@@ -395,6 +395,7 @@ impl Suggester<'_> {
             text: text.to_owned(),
             address,
             spec: None,
+            fix: None,
         }
     }
 
@@ -404,6 +405,7 @@ impl Suggester<'_> {
             text,
             address: query::workbench_address(spec, self.catalog),
             spec: Some(spec.clone()),
+            fix: None,
         }
     }
 }

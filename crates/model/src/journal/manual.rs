@@ -15,7 +15,7 @@ pub use outage::OutageMove;
 /// The longest id of a move, in bytes.
 pub const MOVE_ID_BYTES_MAX: usize = 64;
 
-/// A manual run is interrupted after this many idle seconds, which is long enough to explain a diagram to a class.
+/// A manual run is interrupted after this many idle seconds, which is long enough to explain a run to a class.
 pub const IDLE_S_MAX: u64 = 600;
 /// Any other run resumes after being paused for this many seconds, because it holds a slot that other runs wait for.
 pub const PAUSED_S_MAX: u64 = 120;

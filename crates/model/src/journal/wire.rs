@@ -50,39 +50,39 @@ pub struct Followed {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[cfg_attr(feature = "schema", schemars(rename = "Look"))]
 pub struct ViewState {
-    /// The replay position: a number of entries for one run, or microseconds for several. Null shows everything.
+    /// The replay position: a number of entries. Null shows everything, as a page with several runs always does.
     pub shown: Option<u64>,
     /// The selected entry.
     pub picked: Option<u64>,
     /// The highlighted evidence, in order. For several runs, the marked entry of each, or 0.
     pub lit: Vec<u64>,
-    /// The chosen diagram.
+    /// The chosen view.
     pub picture: View,
 }
 
-/// The kind of diagram that shows a run.
+/// The way in which a page shows a run. Pages draw `lanes` and `code`, and the timeline for any other name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum View {
-    /// One timeline lane for each actor.
+    /// The timeline, with a lane for each actor.
     #[default]
     Lanes,
-    /// A map of the actors and services at the shown moment.
+    /// The same as `lanes`.
     Map,
-    /// Both, the map below the lanes.
+    /// The same as `lanes`.
     Both,
-    /// Each actor's position in the strategy's code, above the lanes.
+    /// Each actor's position in the strategy's code.
     Code,
-    /// Each actor's SQL statements, above the lanes.
+    /// The same as `lanes`.
     Sql,
-    /// The actors that one order, payment or purchase passed through.
+    /// The same as `lanes`.
     Flow,
 }
 
 impl View {
     /// The views that a page draws, in the order of their buttons.
-    pub const DRAWN: [Self; 3] = [Self::Lanes, Self::Map, Self::Code];
+    pub const DRAWN: [Self; 2] = [Self::Lanes, Self::Code];
     /// The names that the API accepts, in the order of the variants.
     pub const NAMES: [&'static str; 6] = ["lanes", "map", "both", "code", "sql", "flow"];
 

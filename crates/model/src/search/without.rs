@@ -30,6 +30,7 @@ pub fn beside(
         text: changed(before, verdict, catalog),
         address: format!("/runs/{}", other.id),
         spec: None,
+        fix: None,
     })
 }
 

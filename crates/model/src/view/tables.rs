@@ -55,6 +55,18 @@ impl Tables {
         tables
     }
 
+    /// The rows that an entry wrote, with the sale or the posting that belongs to a counter's change.
+    pub fn written_by(&self, entry: &Entry) -> Vec<RowRef> {
+        match &entry.event {
+            Event::Wrote { row, .. } => {
+                let record = self.recorded(row, entry.operation.as_deref().unwrap_or_default());
+                std::iter::once(row.clone()).chain(record.map(|(row, _)| row)).collect()
+            }
+            Event::Stored { row, effect, .. } if *effect != Effect::Unchanged => vec![row.clone()],
+            _ => Vec::new(),
+        }
+    }
+
     fn observe(&mut self, entry: &Entry) {
         let actor = entry.actor.clone().unwrap_or_default();
         self.see_doubts(&actor, entry);

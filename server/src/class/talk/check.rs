@@ -1,7 +1,7 @@
 //! Finds the stops of a talk that lead nowhere, with the router's paths and the pages' own parsers.
 
 use app::labs::runs::BEFORE_KEY;
-use app::labs::state::draft::PICTURE_KEY;
+use app::routes::address::{DETAIL_KEY, PICKED_KEY, PICTURE_KEY, PRESENT_KEY, SECTION_KEY, SHOWN_KEY};
 use app::routes::route::Route;
 use model::shop::incidents::{CASE_KEY, SEED_KEY};
 use model::spec::catalog::Catalog;
@@ -19,8 +19,6 @@ use crate::pages::route_of;
 
 /// The pages that steer or mirror a talk. The teacher's notes are on most of them, and `/class` leads to the desk.
 const STEERING_PAGES: [&str; 6] = [ROOM, "/room/ask", "/talk", "/talk/notes", "/follow", WELCOME];
-/// The key that a talk itself adds to any link.
-const PRESENT_KEY: &str = "present";
 /// The keys that the app's links carry from page to page.
 const CARRIED_KEYS: [&str; 3] = [PRESENT_KEY, "path", "subject"];
 
@@ -106,7 +104,7 @@ fn keys_of(route: Route) -> Option<&'static [&'static str]> {
         Route::Lesson => &[PART, PICTURE_KEY],
         Route::Incident => &[CASE_KEY, SEED_KEY],
         Route::Playground => &["example", "database", "length"],
-        Route::Run => &["shown", "picked", PICTURE_KEY, "detail"],
+        Route::Run => &[SHOWN_KEY, PICKED_KEY, PICTURE_KEY, SECTION_KEY, DETAIL_KEY],
         Route::Runs => &[BEFORE_KEY],
         Route::Search => &["q"],
         Route::Home

@@ -15,7 +15,7 @@ use super::views::Answering;
 use crate::class::ballot::Question;
 use crate::class::judged::judged_entries;
 
-/// The time limit of the headless run. The voting page waits for it, and has no diagram if it takes longer.
+/// The time limit of the headless run. The voting page waits for it, and has no picture if it takes longer.
 const RUN_MAX: Duration = Duration::from_secs(10);
 /// The maximum number of entries to draw; more would be unreadable on a phone.
 const ENTRIES_MAX: usize = 60;
@@ -64,11 +64,11 @@ async fn draw(lab: &LabRunner, question: &Question) -> Option<String> {
             None => render(&entries, &lab.catalog()),
         },
         Ok(Err(error)) => {
-            tracing::warn!(%error, "the vote has no diagram");
+            tracing::warn!(%error, "the vote has no picture");
             None
         }
         Err(_) => {
-            tracing::warn!("the vote has no diagram: its run timed out");
+            tracing::warn!("the vote has no picture: its run timed out");
             None
         }
     }

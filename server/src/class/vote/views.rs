@@ -2,8 +2,9 @@
 
 use app::frame::clicker::{Offer, Sentence, Step};
 use app::labs::predict::Guess;
-use app::labs::state::draft::{PICTURE_KEY, PRESENTED, START_KEY};
+use app::labs::state::draft::{PRESENTED, START_KEY};
 use app::labs::summary;
+use app::routes::address::PICTURE_KEY;
 use app::ui::labels::ORDER;
 use leptos::prelude::*;
 use model::journal::verdict::Verdict;
@@ -195,7 +196,7 @@ pub(in crate::class) fn lab_address(spec: &Spec, picture: View, catalog: &Catalo
     workbench_address(spec, catalog) + &picture_pair(picture)
 }
 
-/// The end of an address that selects a diagram. The addresses of specs and of questions always have a query.
+/// The end of an address that selects a view. The addresses of specs and of questions always have a query.
 fn picture_pair(picture: View) -> String {
     match picture {
         View::Lanes => String::new(),
@@ -321,7 +322,7 @@ fn result_text(question: &Question, run: Option<&Answering>, catalog: &Catalog) 
     }
 }
 
-/// The violations, as the diagram labels them.
+/// The violations, each in a word or two.
 fn breaches(verdict: &Verdict, catalog: &Catalog) -> String {
     let words = |(name, _): &(String, String)| catalog.invariant(name).map(|card| card.breach.clone());
     verdict.broken().iter().filter_map(words).collect::<Vec<_>>().join(", ")

@@ -6,13 +6,11 @@ use model::explanation::{
 };
 
 use crate::labs::state::draft::START_KEY;
+use crate::labs::story::{Reasons, UNTESTED};
 use crate::ui::icon::{Icon, Sign};
 use crate::ui::labels;
 
-/// Replaces a first sentence that would describe a fault that did not occur.
-const UNTESTED: &str = "Nothing broke, but this run tested little.";
-
-/// The most bytes of a headline in normal type. A longer one is set smaller, so that it does not push the diagram down.
+/// The most bytes of a headline in normal type. A longer one is set smaller, so that it does not push the timeline down.
 const HEADLINE_BYTES_MAX: usize = 200;
 
 /// The stages of the End to end lab: the request, the event and the delivery.
@@ -21,8 +19,8 @@ const STAGES: usize = 3;
 /// Punctuation that must stay with the preceding word.
 const PUNCTUATION: [char; 5] = ['.', ',', ';', ':', ')'];
 
-/// Renders the explanation as separated parts: the sentence above the diagram, the full text, the suggested runs for
-/// `next`, the invariants that held by chance, the protections, the doubt about a run that held, and the name
+/// Renders the explanation as separated parts: the sentence above the timeline, the full text, the suggested runs for
+/// `next`, the invariants that held by chance, the protections, the [`Reasons`] of its story as JSON, and the name
 /// and cause of each further violation.
 pub fn html(explanation: &Explanation) -> String {
     // Views need a reactive owner even if nothing in them changes.
@@ -51,26 +49,14 @@ pub fn html(explanation: &Explanation) -> String {
             next,
             luck(explanation),
             saves(explanation),
-            doubt(explanation).to_owned(),
+            // A `<` in a name could otherwise end the part.
+            serde_json::to_string(&Reasons::of(explanation)).unwrap_or_default().replace('<', "\\u003c"),
         ];
         for cause in explanation.why.iter().skip(1).filter(|sentence| sentence.kind == SentenceKind::Cause) {
             parts.extend(cause.about.iter().flat_map(|name| [name.clone().to_html(), line(&cause.text)]));
         }
         parts.join(super::BREAK)
     })
-}
-
-/// Says why a run that held does not show that its strategy is safe; empty if nothing is in doubt.
-fn doubt(explanation: &Explanation) -> &'static str {
-    if explanation.guarantee.iter().any(GuaranteeCheck::is_known_to_break) {
-        "Not guaranteed: another run can break it."
-    } else if explanation.guarantee.iter().any(|check| check.outcome != GuaranteeOutcome::Held) {
-        "Not guaranteed with these settings."
-    } else if headline(&explanation.why).is_some_and(|sentence| sentence.kind == SentenceKind::Untested) {
-        UNTESTED
-    } else {
-        ""
-    }
 }
 
 /// Lists the protections that the diagram labels, one per line, for [`super::saves`].
@@ -143,7 +129,7 @@ fn address(step: &Suggestion) -> String {
     }
 }
 
-/// The sentence above the diagram. A caveat ranks above a protection, and a protection above a fault.
+/// The sentence above the timeline. A caveat ranks above a protection, and a protection above a fault.
 pub fn headline(why: &[Sentence]) -> Option<&Sentence> {
     let first = why.iter().find(|sentence| sentence.kind == SentenceKind::Caveat).or(why.first())?;
     let protection = why.iter().find(|sentence| sentence.kind == SentenceKind::Protection);
@@ -291,7 +277,7 @@ fn all_the_same_text(title: &str, more: usize) -> String {
     format!(" This strategy can still break \u{201c}{title}\u{201d}{more}.")
 }
 
-/// Introduces a caveat in the line above the diagram.
+/// Introduces a caveat in the line above the timeline.
 fn but(caveat: &str) -> String {
     format!("Caveat: {caveat}")
 }

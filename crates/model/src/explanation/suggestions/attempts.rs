@@ -41,9 +41,9 @@ impl Suggester<'_> {
             spec.workload.insert(setting.name.clone(), ENOUGH_DELIVERIES);
             // The steps are the same, so the same faults strike.
             let same = if same == Similarity::Interleaving { Similarity::Schedule } else { same };
-            let title = format!("More attempts: {}, {}", describe_setting(setting, ENOUGH_DELIVERIES), self.words(same));
+            let change = format!("More attempts: {}", describe_setting(setting, ENOUGH_DELIVERIES));
             let text = "Allow more deliveries before a message is dead-lettered, so that a temporary failure can pass.";
-            self.step(title, text.to_owned(), &spec)
+            self.step(self.titled(&change, same), text.to_owned(), &spec).fixing_by(&change)
         })
     }
 }

@@ -59,7 +59,7 @@ impl Suggester<'_> {
             .filter(|_| self.spec.strategy == READS_ON)?;
         let is_enough = self.settings(card, broken)?.is_empty();
         let spec = Spec { strategy: card.name.clone(), ..self.spec.clone() };
-        is_enough.then(|| self.step(card.title.clone(), card.idea.clone(), &spec))
+        is_enough.then(|| self.step(card.title.clone(), card.idea.clone(), &spec).fixing_by(&card.title))
     }
 
     /// Whether the spec lists faults, all of these kinds, and injects no others at random.
@@ -75,6 +75,7 @@ impl Suggester<'_> {
     fn with_setting(&self, mut spec: Spec, (name, value): (&str, u64), text: &str) -> Option<Suggestion> {
         let setting = self.scenario.settings.iter().find(|setting| setting.name == name)?;
         spec.workload.insert(setting.name.clone(), value);
-        Some(self.step(format!("Set {}", describe_setting(setting, value)), text.to_owned(), &spec))
+        let change = format!("Set {}", describe_setting(setting, value));
+        Some(self.step(change.clone(), text.to_owned(), &spec).fixing_by(&change))
     }
 }

@@ -268,6 +268,8 @@ impl Suggester<'_> {
             let given_up = titles(self.catalog, fix.given_up.iter().copied());
             text += &format!(" But it can break {given_up}, which \u{201c}{}\u{201d} guarantees.", own.title);
         }
+        // What follows is about the suggested run, and not about the fix.
+        let change = format!("{title}. {text}");
         if fix.card.name != self.spec.strategy
             && self.circumstances.struck("poison")
             && fix.settings.iter().any(|(setting, _)| setting.name == settings::POISONED)
@@ -299,6 +301,7 @@ impl Suggester<'_> {
         let mut step = self.step(title, text, &fix.spec);
         // A button has no room for a warning.
         step.spec = step.spec.filter(|_| fix.given_up.is_empty());
+        step.fix = Some(change);
         step
     }
 

@@ -26,6 +26,6 @@ impl Suggester<'_> {
             card.idea
         );
         let spec = Spec { strategy: card.name.clone(), ..again };
-        Some(self.step(self.titled(&card.title, same), text, &spec))
+        Some(self.step(self.titled(&card.title, same), text, &spec).fixing_by(&card.title))
     }
 }

@@ -27,12 +27,8 @@ impl Suggester<'_> {
                 let mut spec = again.clone();
                 spec.workload.insert(setting.name.clone(), value);
                 (value != self.spec.setting(&setting.name) && self.is_fixed(card, &spec, broken)).then(|| {
-                    let title = format!(
-                        "Change one setting: {}, {}",
-                        describe_setting(setting, value),
-                        self.words(same)
-                    );
-                    self.step(title, setting.help.clone(), &spec)
+                    let change = format!("Change one setting: {}", describe_setting(setting, value));
+                    self.step(self.titled(&change, same), setting.help.clone(), &spec).fixing_by(&change)
                 })
             },
         )
