@@ -12,6 +12,7 @@ pub mod recording;
 pub(crate) mod run;
 pub mod runs;
 pub mod state;
+pub mod story;
 pub mod summary;
 pub(crate) mod workbench;
 
@@ -21,7 +22,7 @@ use model::spec::query::{compare_address, workbench_address};
 
 use self::state::draft::START_KEY;
 use crate::frame::set_title;
-use crate::pictures::run_timeline::{Focus, RunPicture};
+use crate::pictures::run_timeline::RunPicture;
 use crate::platform::reactive::{Each, fixed};
 use crate::routes::page_data::{EmbeddedRun, PageData};
 
@@ -84,7 +85,7 @@ fn card(lab: &LabCard, heading: AnyView, links: AnyView, runs: &[EmbeddedRun], c
 }
 
 fn figure(EmbeddedRun { run, entries, .. }: &EmbeddedRun, catalog: &Catalog) -> AnyView {
-    let timeline = RunPicture::of(entries, &Focus::WHOLE, Some(catalog)).view(usize::MAX);
+    let timeline = RunPicture::of_any_size(entries, run.verdict.as_ref(), catalog).view(usize::MAX);
     let source = if run.id.is_empty() {
         "A real run on this server.".into_any()
     } else {

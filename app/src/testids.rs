@@ -5,28 +5,32 @@
 //! Beside these there are names made from others: `knob-NAME`, `retry-policy`, `retry-attempts_max`,
 //! `retry-base_ms`, `fault-FIELD.PATH`, `judgement-INVARIANT`, `show-me-INVARIANT`, `entry-SEQ`, `price-FIELD`,
 //! `lab-NAME`, `evidence-SEQ`, `story-SEQ`, `glance-INVARIANT-STRATEGY-ENGINE`, `choose-ACTOR`, `choose-STRATEGY`, `pace-NAME`,
-//! `wait-WAITER-HOLDER`, `contender-STRATEGY`, `outcome-STRATEGY-INVARIANT`, `matrix-DESIGN-ACTOR/STEP`, `order-NUMBER`.
+//! `wait-WAITER-HOLDER`, `compared-STRATEGY`, `reason-STRATEGY`, `outcome-STRATEGY-INVARIANT`, `matrix-DESIGN-ACTOR/STEP`, `order-NUMBER`.
 //!
 //! States: the workbench and the run page carry `data-run-state` (`idle`, `running`, `finished`, `interrupted`),
 //! [`CONNECTION`] carries `data-state` (`idle`, `connecting`, `live`, `lost`, `over`), a judgement carries
 //! `data-ruling` (`holds`, `broken`, `undecided`), and `<body>` carries `data-hydrated="true"` once scripts run.
 
-/// Toggles presentation mode, which shows only the diagram and the verdict, in large type.
+/// Toggles presentation mode, which shows only the timeline and the verdict, in large type.
 pub const PRESENT: &str = "present";
 /// The notice that a request waits for PostgreSQL's start. The element has this `id` too.
 pub const POSTGRES_STARTING: &str = "postgres-starting";
-/// The first sentence of the explanation, above the diagram.
+/// The verdict above the timeline, such as `Broken: No lost update`.
+pub const OUTCOME_TITLE: &str = "outcome-title";
+/// The values that the checks found, after that verdict.
+pub const OUTCOME_VALUES: &str = "outcome-values";
+/// The first sentence of the explanation, above the timeline.
 pub const HEADLINE: &str = "headline";
 /// The note that the result on the screen belongs to earlier settings, in a lab or a challenge.
 pub const EARLIER_RUN: &str = "earlier-run";
 /// Opens the fields of the workbench.
 pub const SETTINGS: &str = "settings";
-/// A lab's tab: `section-explanation`, `-checks`, `-metrics`, `-steps`, `-tables`, `-strategy`,
-/// `-crash-points` and `-interleavings`.
+/// A tab of a lab or of a run's page: `section-explanation`, `-checks`, `-metrics`, `-steps`, `-tables`, `-strategy`,
+/// `-crash-points`, `-interleavings`, `-settings` and `-save`.
 pub const SECTION: &str = "section";
 /// Opens a group of settings: `group-workload`, `-design`, `-retries`, `-faults`, `-random-faults` and `-execution`.
 pub const GROUP: &str = "group";
-/// The statements that decided the run, beside the diagram.
+/// The statements that decided the run, beside the timeline.
 pub const KEY_SQL: &str = "key-sql";
 /// The list of kinds of fault.
 pub const PICK_FAULT: &str = "pick-fault";
@@ -94,21 +98,19 @@ pub const PACE: &str = "pace";
 pub const SEED: &str = "seed";
 /// The button that picks a random seed.
 pub const ROLL_SEED: &str = "roll-seed";
-/// The diagram of the run.
-pub const DIAGRAM: &str = "stage";
-/// The strategy's code above the lanes.
-pub const DIAGRAM_CODE: &str = "stage-code";
+/// The frame around the run's timeline.
+pub const PICTURE: &str = "stage";
+/// The strategy's code above the timeline.
+pub const CODE_VIEW: &str = "stage-code";
 /// Highlights the entries of the order, payment or purchase that the selected entry belongs to.
 pub const ITS_WAY: &str = "its-way";
-/// The text alternative of the diagram.
-pub const DIAGRAM_SUMMARY: &str = "stage-summary";
-/// The note that says whether the diagram shows real or virtual time.
-pub const DIAGRAM_TIME: &str = "stage-time";
+/// The note that says whether the run has real or virtual time.
+pub const KIND_OF_TIME: &str = "stage-time";
 /// The log of the run for screen readers.
-pub const DIAGRAM_LOG: &str = "stage-log";
+pub const STEP_LOG: &str = "stage-log";
 /// The live region that screen readers announce.
 pub const SPOKEN: &str = "spoken";
-/// The button above the diagram that shows the evidence for the first broken invariant.
+/// The button above the timeline that shows the evidence for the first broken invariant.
 pub const SHOW_FIRST: &str = "show-first";
 /// The number of loaded entries of a long run.
 pub const PART: &str = "part";
@@ -122,12 +124,12 @@ pub const PROOF_BACK: &str = "proof-back";
 pub const PROOF_PLAY: &str = "proof-play";
 /// On a phone: goes to the next item of evidence.
 pub const PROOF_ON: &str = "proof-on";
-/// The SQL of the selected entry, above the diagram.
-pub const DIAGRAM_SQL: &str = "stage-sql";
-/// The switch between lanes and map.
+/// The sentence about the current entry, beside the timeline.
+pub const STEP_SENTENCE: &str = "current-step";
+/// The SQL of that entry.
+pub const STEP_SQL: &str = "stage-sql";
+/// The switch between the timeline, `view-0`, and the code, `view-3`.
 pub const VIEW: &str = "view";
-/// The switch between the axis of entries and that of time.
-pub const AXIS: &str = "axis";
 /// The verdict.
 pub const VERDICT: &str = "verdict";
 /// The evidence of a broken invariant.
@@ -216,16 +218,6 @@ pub const THEME_TOGGLE: &str = "theme-toggle";
 pub const COMPARE: &str = "compare";
 /// The scenario of a comparison.
 pub const COMPARED_IN: &str = "compared-in";
-/// The shared clock of a comparison.
-pub const CLOCK: &str = "clock";
-/// Plays all runs on the shared clock, or pauses.
-pub const CLOCK_PLAY: &str = "clock-play";
-/// Moves the shared clock to the previous entry.
-pub const CLOCK_BACK: &str = "clock-back";
-/// Moves the shared clock to the next entry.
-pub const CLOCK_ON: &str = "clock-on";
-/// The switch for whether compared runs share one scale; its buttons end in `-0` and `-1`.
-pub const SCALE: &str = "scale";
 /// The table of outcomes, with a row for each strategy.
 pub const OUTCOMES: &str = "outcomes";
 /// The note that the compared runs do not match the form.

@@ -1,8 +1,7 @@
 //! Lays out a run's panels for both the workbench and the run's own page.
 
 mod connection;
-mod crash_points;
-pub(crate) mod diagram;
+pub(super) mod crash_points;
 mod entries;
 pub mod explanation;
 mod fault_links;
@@ -12,10 +11,13 @@ mod inspector;
 mod key_sql;
 mod manual;
 pub(crate) mod metrics;
+mod notes;
 mod outbox;
+mod outcome;
 mod picture;
 pub(crate) mod replay_bar;
-pub(crate) mod sections;
+pub(super) mod save;
+pub(super) mod sections;
 mod source;
 mod tables;
 pub(crate) mod verdict;
@@ -26,23 +28,22 @@ use model::journal::wire::RunState;
 use model::spec::catalog::StrategyCard;
 use model::view::fold::FoldedRun;
 
-use self::connection::ConnectionState;
-use self::diagram::DiagramPanel;
+use self::crash_points::CrashPoints;
 use self::entries::EntriesPanel;
 use self::explanation::ExplanationPanel;
 use self::guarantees::Guarantees;
 use self::inspector::Inspector;
-use self::key_sql::KeySql;
 use self::manual::ManualPanel;
 use self::metrics::MetricsPanel;
+use self::notes::Notes;
 use self::outbox::OutboxPanel;
-use self::replay_bar::ReplayBar;
+use self::outcome::RunOutcome;
+use self::picture::PicturePanel;
+use self::sections::{InSection, Section, Sections};
 use self::source::SourceFile;
 use self::tables::TablesPanel;
 use self::verdict::VerdictPanel;
 use self::wait_graph::WaitGraph;
-use super::panels::crash_points::CrashPoints;
-use super::panels::fault_links::FaultLinks;
 use crate::labs::state::CatalogHandle;
 use crate::labs::state::manual::ManualMode;
 use crate::labs::state::replay::{Replay, Restart};
@@ -53,8 +54,8 @@ use crate::playground::example_link;
 use crate::reference::recipes;
 use crate::routes::following;
 
-/// The diagram, verdict, metrics, explanation, entries, inspector and strategy: the contents of an element of the class
-/// `screen`.
+/// A run's first screen: its verdict, its picture, and the choices of a manual run. These and the [`Details`] stand in
+/// an element of the class `screen`.
 #[component]
 pub fn Screen(
     /// Manual control of the run.
@@ -62,27 +63,70 @@ pub fn Screen(
     /// Starts a manual run from the current position.
     take_over: Callback<()>,
     /// Restarts the manual run with one change, if that is possible here.
-    #[prop(optional_no_strip)]
+    #[prop(optional)]
     on_anew: Option<Callback<Restart>>,
+    /// The catalog.
+    catalog: CatalogHandle,
+    /// Whether presentation mode is on.
+    presenting: RwSignal<bool>,
+    /// The page's tabs.
+    sections: Sections,
+    /// The page's main button, which stands beside the verdict.
+    action: AnyView,
+    /// Shown in place of the timeline before the first run.
+    #[prop(optional)]
+    invitation: Option<ViewFn>,
+    /// Whether the run belongs to earlier settings than the form's.
+    #[prop(optional)]
+    is_earlier: Option<Live<bool>>,
+    /// Shown between the verdict and the picture.
+    #[prop(optional)]
+    children: Option<Children>,
+) -> impl IntoView {
+    let replay = manual.replay;
+    effect(move || reveal_verdict_of_manual_run(manual));
+    following::publish_changes(move || replay.seen());
+    view! {
+        <RunOutcome replay catalog is_earlier action />
+        {children.map(|children| children())}
+        <PicturePanel manual take_over presenting catalog sections invitation />
+        <ManualPanel manual on_anew catalog />
+    }
+}
+
+/// After the last manual step the user looks below the picture, but the verdict appears above it (tracked).
+fn reveal_verdict_of_manual_run(manual: ManualMode) {
+    let replay = manual.replay;
+    if !replay.is_over() {
+        return;
+    }
+    let is_manual =
+        replay.run.with_untracked(|run| run.as_ref().is_some_and(|run| run.spec.schedule.is_manual()));
+    if !is_manual || untrack(|| manual.is_replaced()) {
+        return;
+    }
+    if browser::is_above(browser::OUTCOME) {
+        browser::scroll_to_outcome();
+    }
+    // The pressed button disappears, so the focus moves; an interrupted run's successor has it again.
+    let is_finished = replay.state.get_untracked() == Some(RunState::Finished);
+    if is_finished && manual.pressed.try_update_value(Option::take).flatten().is_some() {
+        browser::focus(browser::OUTCOME);
+    }
+}
+
+/// The sections that a lab and a run's page both have.
+#[component]
+pub fn Details(
+    /// Manual control of the run.
+    manual: ManualMode,
     /// The catalog.
     catalog: CatalogHandle,
     /// The scenario and the strategy to describe.
     #[prop(into)]
     names: Signal<(String, String)>,
-    /// Whether presentation mode is on.
-    presenting: RwSignal<bool>,
-    /// Shown below the explanation.
-    #[prop(optional_no_strip)]
-    more: Option<AnyView>,
-    /// Shown in the diagram before the first run.
-    #[prop(optional_no_strip)]
-    invitation: Option<ViewFn>,
-    /// Whether the run belongs to earlier settings than the form's.
-    #[prop(optional)]
-    is_earlier: Option<Live<bool>>,
-    /// Shown between the diagram and the verdict.
-    #[prop(optional)]
-    children: Option<Children>,
+    /// The page's tabs.
+    sections: Sections,
 ) -> impl IntoView {
     let replay = manual.replay;
     // A waiting run shows the wait-for graph in its own panel; in a live run it changes too fast.
@@ -91,57 +135,29 @@ pub fn Screen(
         (replay.is_over() || manual.goes_on() && !replay.is_live())
             && replay.with_folded_at(replay.count.get(), waits).unwrap_or_default()
     };
-    // In manual mode the choices are directly below the diagram; otherwise the scrubber is.
-    let is_manual =
-        move || replay.run.with(|run| run.as_ref().is_some_and(|run| run.spec.schedule.is_manual()));
-    // After the last manual step the user looks below the diagram, but the verdict appears above it.
-    effect(move || {
-        if !replay.is_over() || !untrack(|| is_manual() && !manual.is_replaced()) {
-            return;
-        }
-        if browser::is_above(browser::OUTCOME) {
-            browser::scroll_to_diagram();
-        }
-        // The pressed button disappears, so the focus moves; an interrupted run's successor has it again.
-        let is_finished = replay.state.get_untracked() == Some(RunState::Finished);
-        if is_finished && manual.pressed.try_update_value(Option::take).flatten().is_some() {
-            browser::focus(browser::OUTCOME);
-        }
-    });
-    following::publish_changes(move || replay.seen());
     let has_run = replay.run.with_untracked(Option::is_some);
-    view! {
-            <ConnectionState replay catalog is_earlier />
-            // Above the diagram, which grows during a run: buttons must not move.
-            {soon(has_run, move || view! { <ReplayBar manual take_over /> }.into_any())}
-            <DiagramPanel manual presenting catalog invitation>
-                <FaultLinks replay catalog />
-            </DiagramPanel>
-            {piece_when(is_manual, move || view! { <ManualPanel manual on_anew catalog /> })}
-            {piece_when(move || !is_manual(), move || view! { <ManualPanel manual on_anew catalog /> })}
-            {soon(has_run, move || view! {
-                <div class="beside"><KeySql replay /></div>
+    let of_run = move || {
+        view! {
+            <InSection sections section=Section::Explanation><ExplanationPanel replay /></InSection>
+            <InSection sections section=Section::Checks><VerdictPanel replay catalog /></InSection>
+            <InSection sections section=Section::Metrics><MetricsPanel replay /></InSection>
+            <InSection sections section=Section::Steps>
+                <EntriesPanel replay />
+                <Inspector replay />
+                <Notes replay catalog />
+            </InSection>
+            <InSection sections section=Section::Tables>
                 <OutboxPanel replay />
                 <TablesPanel replay />
-            }.into_any())}
-            {piece_when(had_waits, move || view! { <div class="waits-panel panel"><WaitGraph replay /></div> })}
-            {children.map(|children| children())}
-            {soon(has_run, move || view! {
-                <ExplanationPanel replay />
-                <div class="findings">
-                    <VerdictPanel replay catalog />
-                    <MetricsPanel replay />
-                </div>
-            }.into_any())}
-            {more}
-            {soon(has_run, move || view! {
-                <div class="details">
-                    <EntriesPanel replay />
-                    <Inspector replay />
-                </div>
-            }.into_any())}
-            <CrashPoints replay catalog />
-            <AboutStrategy catalog names />
+                {piece_when(had_waits, move || view! { <div class="panel"><WaitGraph replay /></div> })}
+            </InSection>
+        }
+        .into_any()
+    };
+    view! {
+        {soon(has_run, of_run)}
+        <InSection sections section=Section::Strategy><AboutStrategy catalog names /></InSection>
+        <InSection sections section=Section::CrashPoints><CrashPoints replay catalog /></InSection>
     }
 }
 

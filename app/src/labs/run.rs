@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use leptos::prelude::*;
 use leptos::task::spawn_local;
-use model::journal::event::{Entry, Event};
 
-use super::panels::{Screen, run_state};
-use super::runs::PAGE;
+use super::panels::save::SavePanel;
+use super::panels::sections::{InSection, Section, Sections, Tabs};
+use super::panels::{Details, Screen, crash_points, run_state};
 use super::summary;
 use crate::client::runs;
 use crate::frame::keys::RunKeys;
@@ -17,18 +17,13 @@ use crate::labs::play::RunStarter;
 use crate::labs::state::manual::ManualMode;
 use crate::labs::state::replay::{Connection, Replay};
 use crate::labs::state::{CatalogHandle, feed};
-use crate::platform::clipboard;
-use crate::platform::reactive::{Each, attribute, effect, flag, piece, piece_when, press, text};
-use crate::routes::address::{self, PRESENT_KEY, encode};
+use crate::platform::reactive::{Each, attribute, effect, flag, text};
+use crate::routes::address::{self, ALL_DETAIL, DETAIL_KEY, PRESENT_KEY, encode};
 use crate::routes::following;
 use crate::routes::not_found::{Lost, unreadable};
 use crate::routes::page_data::{EmbeddedRun, PageData};
 use crate::testids;
-use crate::ui::units;
-use crate::ui::widgets::Button;
-
-/// Precedes the time at which the run was requested.
-const ASKED_AT: &str = "Started at ";
+use crate::ui::{labels, units};
 
 /// The delay before a failed request for the explanation is retried. It doubles each time.
 const EXPLANATION_RETRY_DELAY: Duration = Duration::from_millis(500);
@@ -58,11 +53,12 @@ pub fn show(data: PageData) -> AnyView {
 #[component]
 fn RunBody(shown: EmbeddedRun, catalog: CatalogHandle) -> impl IntoView {
     let EmbeddedRun { run, entries, explanation } = shown;
-    let (spec, created) = (run.spec.clone(), units::moment(run.created_ms));
-    let names = (spec.scenario.clone(), spec.strategy.clone());
-    let facts = catalog.with_value(|catalog| summary::spec(&spec, catalog));
-    let query = catalog.with_value(|catalog| encode(&model::spec::query::pairs(&spec, catalog)));
+    let spec = run.spec.clone();
+    let created = units::moment(run.created_ms);
+    let facts = summary::spec(&spec, &catalog.read_value());
     let title = facts.iter().take(2).map(|(_, value)| value.as_str()).collect::<Vec<_>>().join(": ");
+    set_title(|| labels::titled(&title));
+
     let replay = Replay::of(run, entries);
     replay.explanation.set(explanation);
     let manual = ManualMode::new(replay);
@@ -73,125 +69,71 @@ fn RunBody(shown: EmbeddedRun, catalog: CatalogHandle) -> impl IntoView {
     });
     // A following screen is read-only and viewed from a distance.
     let is_following = following::is_follower();
-    let url_query = address::query();
-    let presenting = RwSignal::new(is_following || address::value(&url_query, PRESENT_KEY).is_some());
-    replay.look_like(address::parse_view(&url_query));
+    let presenting = RwSignal::new(is_following || address::initial_value(PRESENT_KEY).is_some());
+    replay.look_like(address::parse_view(&address::query()));
+    // A follower's URL must stay the one that it was sent to.
     if !is_following {
-        // A follower's URL must stay the one that it was sent to.
-        address::keep_updated(Arc::new(Vec::new), Arc::new(move || replay.told(presenting)));
+        keep_address(replay, presenting);
     }
     start_feed(replay);
     start_explanation(replay);
     crate::frame::clicker::offer(super::clicker::after_run);
     following::follow_presenter(move |look| replay.look_like(look));
-    let facts = facts.into_iter().map(|(label, value)| {
-        view! {
-            <div>
-                <dt>{label}</dt>
-                <dd>{value}</dd>
-            </div>
-        }
+
+    let sections = Sections::from_address();
+    sections.open_by_default(if spec.is_scheduled() { Section::Explanation } else { Section::Metrics });
+    let is_offered = Callback::new(move |section| match section {
+        Section::Interleavings => false,
+        Section::CrashPoints => crash_points::exist(replay, catalog),
+        _ => true,
     });
-    set_title(|| crate::ui::labels::titled(&title));
+    let lab =
+        format!("/labs/{}{}", spec.lab, encode(&model::spec::query::pairs(&spec, &catalog.read_value())));
+    let action =
+        view! { <a class="button" data-testid=testids::OPEN_WORKBENCH href=lab>"Open in the lab"</a> }
+            .into_any();
+    let state = text(move || replay.state.get().map(summary::state).unwrap_or_default());
     view! {
-        <div class="run-page" class:following=is_following class:presenting=flag(move || presenting.get()) class:is-choosing=flag(move || manual.chooses()) data-run-state=text(move || run_state(replay)) data-hand=attribute(move || manual.turn())>
+        <div
+            class="run-page"
+            class:following=is_following
+            class:presenting=flag(move || presenting.get())
+            class:is-choosing=flag(move || manual.chooses())
+            data-run-state=text(move || run_state(replay))
+            data-hand=attribute(move || manual.turn())
+        >
             <RunKeys manual presenting on_run=None />
             <div class="page-head">
                 <h1>{title.clone()}</h1>
-                <p class="quiet">{ASKED_AT}<time>{created}</time>", "{text(move || replay.state.get().map(summary::state).unwrap_or_default())}"."</p>
+                <p class="quiet">"Started at "<time>{created}</time>", "{state}"."</p>
+                <a href=super::runs::PAGE data-testid="to-runs">{super::runs::TITLE}</a>
             </div>
             <div class="screen">
-            <Screen manual take_over on_anew=None catalog names=Signal::stored(names) presenting>
-                <p class="next-steps">
-                    <a
-                        class="button"
-                        data-testid=testids::OPEN_WORKBENCH
-                        href=format!("/labs/{}{query}", spec.lab)
-                    >
-                        "Open these settings in the lab"
-                    </a>
-                    <Pin replay />
-                    <a class="button" href=PAGE>{super::runs::TITLE}</a>
-                    <Exports replay />
-                </p>
-            </Screen>
+                <Screen manual take_over catalog presenting sections action />
+                <Tabs sections is_offered />
+                <Details manual catalog names=Signal::stored((spec.scenario, spec.strategy)) sections />
+                <InSection sections section=Section::Settings><Settings facts /></InSection>
+                <InSection sections section=Section::Save><SavePanel replay /></InSection>
             </div>
-            <section class="panel spec-words" aria-labelledby="spec-title">
-                <h2 id="spec-title">{crate::ui::labels::ASKED}</h2>
-                <dl class="facts">{facts.each()}</dl>
-            </section>
         </div>
     }
 }
 
-/// The links that export the run, once it has ended.
-#[component]
-fn Exports(replay: Replay) -> impl IntoView {
-    piece_when(
-        move || replay.is_over(),
-        move || {
-            let run = replay.run.get_untracked()?;
-            let shell = if run.spec.engine.store == "postgres" { "psql" } else { "sqlite3" };
-            let address = move |form: &str| format!("/api/v1/runs/{}/export?as={form}", run.id);
-            let never_began =
-                |entry: &Entry| matches!(&entry.event, Event::Header(header) if header.engines.is_empty());
-            let has_no_steps = replay.with_entries(|entries| entries.first().is_some_and(never_began));
-            let href = address(shell);
-            let steps = || view! { <a class="button" data-testid=testids::EXPORT_STEPS href=href>{steps_text(shell)}</a> };
-            Some(view! {
-                <a class="button" data-testid=testids::EXPORT href=address("html")>
-                    "Save as HTML"
-                </a>
-                {(!has_no_steps).then(steps)}
-            })
-        },
-    )
+/// Keeps the URL in sync with the screen.
+fn keep_address(replay: Replay, presenting: RwSignal<bool>) {
+    let detail = Vec::from_iter(address::opens_all().then(|| (DETAIL_KEY.to_owned(), ALL_DETAIL.to_owned())));
+    address::keep_updated(Arc::new(move || detail.clone()), Arc::new(move || replay.told(presenting)));
 }
 
-/// The buttons that copy the run's link and that pin it. Copying pins it too, so that the link keeps working.
+/// The settings with which the run was started.
 #[component]
-fn Pin(replay: Replay) -> impl IntoView {
-    let problem = RwSignal::new(None);
-    let pinned = RwSignal::new(replay.run.with_untracked(|run| run.as_ref().is_some_and(|run| run.pinned)));
-    let id =
-        move || replay.run.with_untracked(|run| run.as_ref().map(|run| run.id.clone())).unwrap_or_default();
-    let pin = move |wanted: bool| {
-        problem.set(None);
-        spawn_local(async move {
-            match runs::pin(&id(), wanted).await {
-                Ok(now) => pinned.set(now),
-                Err(refused) => problem.set(Some(refused.detail)),
-            }
-        });
-    };
-    let toggle = press(move || pin(!pinned.get_untracked()));
-    let copied = RwSignal::new(None);
-    let copy = move || {
-        if !pinned.get_untracked() {
-            pin(true);
-        }
-        clipboard::copy(&window().location().href().unwrap_or_default(), move |has_worked| {
-            copied.set(Some(has_worked))
-        });
-    };
-    let copy_label = text(move || match copied.get() {
-        None => "Copy link",
-        Some(true) => "Copied",
-        Some(false) => "Copy it from the address bar",
-    });
+fn Settings(facts: Vec<(String, String)>) -> impl IntoView {
+    let fact = |(label, value): (String, String)| view! { <div><dt>{label}</dt><dd>{value}</dd></div> };
     view! {
-        {Button::changing("run-copy-link", copy_label).on_press(copy)}
-        <button
-            type="button"
-            class="button"
-            data-testid=testids::PIN
-            title="A pinned run is kept when older runs are deleted"
-            aria-pressed=text(move || if pinned.get() { "true" } else { "false" })
-            on:click=toggle
-        >
-            {text(move || if pinned.get() { "Pinned: not deleted with older runs" } else { "Pin this run" })}
-        </button>
-        <span class="fault" role="alert">{piece(move || problem.get())}</span>
+        <section class="panel spec-words" aria-labelledby="spec-title">
+            <h2 id="spec-title">{labels::ASKED}</h2>
+            <dl class="facts">{facts.into_iter().map(fact).each()}</dl>
+        </section>
     }
 }
 
@@ -253,9 +195,4 @@ pub fn start_feed(replay: Replay) {
             feed::follow(replay, id);
         }
     });
-}
-
-/// Downloads the run as a script for a database shell.
-fn steps_text(shell: &str) -> String {
-    format!("Reproduce in {shell}")
 }

@@ -1,4 +1,4 @@
-//! Summarises specs, diagrams and runs in words.
+//! Summarises specs and runs in words.
 
 use model::journal::verdict::{Ruling, Verdict};
 use model::journal::wire::RunState;
@@ -6,7 +6,6 @@ use model::spec::Spec;
 use model::spec::catalog::{Catalog, Setting};
 use model::spec::query;
 use model::spec::schedule::Schedule;
-use model::view::fold::{FoldedRun, LaneKind, MarkKind};
 
 use super::controls;
 use crate::ui::labels::{BROKER, DATABASE, LOCK_SERVICE, ORDER, PACE, RETRIES, SCENARIO, SEED, STRATEGY};
@@ -132,53 +131,6 @@ fn order(schedule: &Schedule) -> String {
             format!("recorded, {}", count(choices.len() as u64, "step", "steps"))
         }
     }
-}
-
-/// The text alternative of the diagram.
-pub fn folded(folded: &FoldedRun) -> String {
-    if folded.lanes.is_empty() {
-        return "The diagram is empty.".to_owned();
-    }
-    let lanes = |kind| folded.lanes.iter().filter(|lane| lane.kind == kind).count() as u64;
-    let marks = |kind| folded.count(kind);
-    let has_messages = folded.has_messages();
-    let mut parts = vec![count(lanes(LaneKind::Actor), "actor", "actors")];
-    if !has_messages {
-        parts.push(count(lanes(LaneKind::Row), "row", "rows"));
-        parts.push(count(marks(MarkKind::Read), "read", "reads"));
-    }
-    parts.push(count(marks(MarkKind::Write) + marks(MarkKind::BlindWrite), "write", "writes"));
-    let blind = if has_messages {
-        (MarkKind::BlindWrite, "write over a newer version", "writes over newer versions")
-    } else {
-        (MarkKind::BlindWrite, "lost update", "lost updates")
-    };
-    let waits = if folded.leases.is_used {
-        (MarkKind::Wait, "wait or refused lease", "waits or refused leases")
-    } else {
-        (MarkKind::Wait, "observed wait", "observed waits")
-    };
-    let rare = [
-        blind,
-        (MarkKind::Publish, "message published", "messages published"),
-        (MarkKind::Deliver, "delivery", "deliveries"),
-        (MarkKind::Call, "call", "calls"),
-        (MarkKind::Nack, "nack", "nacks"),
-        (MarkKind::PutAside, "message stuck or dead-lettered", "messages stuck or dead-lettered"),
-        (MarkKind::Lost, "message or response lost", "messages or responses lost"),
-        (MarkKind::Unreached, "unanswered attempt", "unanswered attempts"),
-        (MarkKind::Crash, "crash", "crashes"),
-        (MarkKind::Stall, "process pause", "process pauses"),
-        (MarkKind::Conflict, "conflict", "conflicts"),
-        (MarkKind::Refused, "refusal", "refusals"),
-        waits,
-    ];
-    for (kind, one, many) in rare {
-        if marks(kind) > 0 {
-            parts.push(count(marks(kind), one, many));
-        }
-    }
-    format!("Up to entry {}: {}.", folded.seq, parts.join(", "))
 }
 
 /// A verdict in a few words.

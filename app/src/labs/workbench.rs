@@ -88,9 +88,6 @@ fn WorkbenchBody(
     workbench.keep_address(presenting);
     workbench.comes_to_life();
     let tables = lazy(LazyPart::Tables(Box::new(workbench), is_open), WHOLE);
-    let open_sections = move || {
-        workbench.sections.with(|open| Vec::from_iter(open.iter().map(|section| section.name())).join(" "))
-    };
     // Needed if Run is pressed before hydration.
     let detail =
         workbench.opens_all.then(|| view! { <input type="hidden" name=DETAIL_KEY value=ALL_DETAIL /> });
@@ -109,7 +106,7 @@ fn WorkbenchBody(
             data-testid="workbench"
             data-run-state=text(move || run_state(replay))
             data-hand=attribute(move || workbench.manual.turn())
-            data-section=text(open_sections)
+            data-section=text(move || workbench.sections.names())
         >
             <Head workbench title=title.clone() />
             {tables}
@@ -213,7 +210,7 @@ fn RunBar(workbench: Workbench) -> impl IntoView {
     };
     view! {
         <div class="run-bar" on:click:capture=browser::ignore_double_click>
-            // On a phone, the suggestion is below the diagram, whereas this bar is always visible.
+            // On a phone the suggestion stands here, because this bar is always visible.
             <NextButton workbench class="button primary next-in-reach" testid=testids::NEXT_IN_REACH />
             <button
                 class="button primary run-button"

@@ -6,6 +6,7 @@ mod client;
 mod contents;
 mod fields;
 mod lease;
+mod load;
 mod outage;
 mod refusal;
 
@@ -84,7 +85,7 @@ pub fn of(entry: &Entry) -> String {
         Event::Verdict(verdict) if verdict.holds() => "The verdict: every invariant holds.".into(),
         Event::Verdict(verdict) if verdict.is_broken() => "The verdict: not every invariant holds.".into(),
         Event::Verdict(_) => "The verdict: the journal is not enough to decide.".into(),
-        Event::LoadSet(load) => super::load_labels::set(load),
+        Event::LoadSet(load) => load::set(load),
         Event::Interrupted { reason } => format!("The run was interrupted: {reason}"),
         Event::Deadlocked { actors } => {
             format!("Deadlock: {} wait for each other.", actors.join(" and "))

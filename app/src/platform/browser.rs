@@ -18,8 +18,6 @@ pub(crate) use storage::{keys_of_tab, load_text, remove_from_tab, remove_text, s
 
 /// The query string of a page that opens as a presentation.
 pub const PRESENTED: &str = "?present=1";
-/// Dispatched on the window when the theme changes.
-pub const THEME_EVENT: &str = "themechange";
 
 /// Returns whether the user prefers reduced motion.
 pub fn prefers_less_motion() -> bool {
@@ -134,7 +132,7 @@ fn reveal(id: &str, around: i32) {
     }
 }
 
-/// The time that a new diagram needs to reach its final height.
+/// The time that a new picture needs to reach its final height.
 const LAYOUT_DELAY: Duration = Duration::from_millis(150);
 
 /// Scrolls a new element to the top of the window, or without `to_top` just far enough to show all of it.
@@ -213,7 +211,7 @@ pub(crate) fn confirm(question: &str) -> bool {
 
 /// The id of the notice that the page's wasm did not load or has crashed.
 pub const WASM_FAILED: &str = "fallen";
-/// The id of the line above the diagram that says how the run ended.
+/// The id of the line above the picture that says how the run ended.
 pub const OUTCOME: &str = "outcome";
 
 /// The window's width.
@@ -221,15 +219,15 @@ pub fn width() -> f64 {
     window().inner_width().ok().and_then(|width| width.as_f64()).unwrap_or_default()
 }
 
-/// Scrolls to the diagram and the outcome line above it; the style sheet sets the margin. From below it jumps, because
-/// a browser moves the target of a smooth scroll while the diagram grows.
-pub fn scroll_to_diagram() {
+/// Scrolls to a run's outcome, with its picture below; the style sheet sets the margin. From below it jumps, because
+/// a browser moves the target of a smooth scroll while the picture grows.
+pub fn scroll_to_outcome() {
     scroll(OUTCOME, web_sys::ScrollLogicalPosition::Start, !is_above(OUTCOME));
 }
 
-/// Like [`scroll_to_diagram`], but never smooth. Smooth scrolling repaints the whole window, which stutters during a run
+/// Like [`scroll_to_outcome`], but never smooth. Smooth scrolling repaints the whole window, which stutters during a run
 /// at full speed.
-pub fn jump_to_diagram() {
+pub fn jump_to_outcome() {
     scroll(OUTCOME, web_sys::ScrollLogicalPosition::Start, false);
 }
 
@@ -263,15 +261,6 @@ pub fn toggle_theme() {
     let next = if dark { "light" } else { "dark" };
     let _ = root.set_attribute("data-theme", next);
     save_text("theme", next);
-    // A canvas does not follow the style sheet, so it must be repainted.
-    if let Ok(event) = web_sys::Event::new(THEME_EVENT) {
-        let _ = window().dispatch_event(&event);
-    }
-}
-
-/// Returns whether the document is about to be printed. No animation frame comes before that.
-pub fn is_printing() -> bool {
-    has_root_attribute("data-printed")
 }
 
 /// Returns whether the user reached this page with the back or forward button.

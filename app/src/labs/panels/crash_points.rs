@@ -56,6 +56,11 @@ pub fn CrashPoints(
     view! { {panel} }
 }
 
+/// Whether the run has a crash point (tracked).
+pub fn exist(replay: Replay, catalog: CatalogHandle) -> bool {
+    !points(replay, catalog).is_empty()
+}
+
 /// Returns each crash point with the spec that crashes there.
 fn points(replay: Replay, catalog: CatalogHandle) -> Vec<(String, Spec)> {
     let spec = replay.run.with(|run| run.as_ref().map(|run| run.spec.clone()));

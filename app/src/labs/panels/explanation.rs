@@ -10,7 +10,7 @@ use web_sys::wasm_bindgen::JsCast;
 use web_sys::{Element, MouseEvent};
 
 use crate::labs::state::explanation::{BREAK, SEQ, part};
-use crate::labs::state::replay::{PICKED, Replay};
+use crate::labs::state::replay::Replay;
 use crate::platform::browser;
 use crate::platform::reactive::{Press, flag, text};
 use crate::testids;
@@ -48,9 +48,8 @@ pub fn Headline(
 ) -> impl IntoView {
     let html = text(move || highlighted_cause(replay).or_else(|| part(replay, 0)).unwrap_or_default());
     let is_proven = flag(move || !replay.lit.with(Vec::is_empty));
-    let is_stepped = flag(move || replay.position.get().is_some());
     view! {
-        <div class="headline" aria-live="polite" class:is-proven=is_proven class:is-stepped=is_stepped data-testid=testids::HEADLINE on:click=select_cited_entry(replay) inner_html=html></div>
+        <div class="headline" aria-live="polite" class:is-proven=is_proven data-testid=testids::HEADLINE on:click=select_cited_entry(replay) inner_html=html></div>
     }
 }
 
@@ -74,17 +73,9 @@ pub(crate) fn luck(replay: Replay) -> String {
     part(replay, 3).unwrap_or_default()
 }
 
-/// Returns the entries at which a protection took effect, each with a short label (tracked).
-pub(crate) fn saves(replay: Replay) -> Vec<(u64, String)> {
-    let saved = |line: &str| {
-        line.split_once(' ').and_then(|(seq, words)| Some((seq.parse().ok()?, words.to_owned())))
-    };
-    part(replay, 4).unwrap_or_default().split('\n').filter_map(saved).collect()
-}
-
 /// Returns why a run that held does not show that its strategy is safe; `None` until the explanation arrives (tracked).
 pub(crate) fn doubt(replay: Replay) -> Option<String> {
-    part(replay, 5)
+    Some(crate::labs::state::explanation::reasons(replay)?.doubt.unwrap_or_default())
 }
 
 /// Whether an invariant held in this run but is known to break (tracked).
@@ -116,9 +107,9 @@ fn select_cited_entry(replay: Replay) -> Press {
         let seq = pressed.and_then(|element| element.get_attribute(SEQ)?.parse().ok());
         if let Some(seq) = seq {
             replay.select(seq);
-            // The explanation is far below the diagram.
-            if browser::is_above(PICKED) {
-                browser::scroll_to_diagram();
+            // The tab with the explanation is below the picture.
+            if browser::is_above(super::picture::PANEL) {
+                browser::scroll_to_outcome();
             }
         }
     })

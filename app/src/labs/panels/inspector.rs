@@ -10,7 +10,7 @@ use crate::testids;
 use crate::ui::units::duration;
 
 /// Shown while nothing is selected.
-const EMPTY: &str = "Select a mark in the diagram or an entry in the list to see its details and SQL.";
+const EMPTY: &str = "Select a step in the timeline or an entry in the list to see its details and SQL.";
 /// Precedes the write that the entry overwrote, and the write that overwrote the entry.
 const REPLACED: [&str; 2] = ["Overwrote ", "Overwritten by "];
 

@@ -1,4 +1,4 @@
-//! Shows the few statements that decided a run, or the latest ones while it plays.
+//! Shows the few statements that decided a run.
 
 use leptos::prelude::*;
 use model::journal::event::{Entry, Event};
@@ -8,15 +8,13 @@ use crate::labs::state::explanation::cited_in_headline;
 use crate::labs::state::replay::Replay;
 use crate::pictures::sentence;
 use crate::pictures::sql::{Weight, essential};
-use crate::platform::reactive::{Each, piece, text};
+use crate::platform::reactive::{Each, piece};
 use crate::testids;
 use crate::ui::highlight;
 
 /// The heading of the statements that decided a run.
 const KEY: &str = "The SQL that mattered";
-/// The heading of the latest statements while a run plays.
-const LATEST: &str = "Latest SQL";
-/// The tooltip of both headings.
+/// The tooltip of the heading.
 const WITHOUT_BOOKKEEPING: &str =
     "Without the columns and statements that only the checks use. Select a step to see all of its SQL.";
 
@@ -24,8 +22,6 @@ const WITHOUT_BOOKKEEPING: &str =
 const ROWS_MAX: usize = 4;
 /// Earlier steps are left out once the list has this many words.
 const WORDS_MAX: usize = 48;
-/// The number of recent entries that are searched for statements.
-const RECENT_MAX: usize = 40;
 
 /// One step, and the actors that took it.
 #[derive(Debug, Clone, PartialEq)]
@@ -70,32 +66,28 @@ impl RowContent {
     }
 }
 
-/// The panel of key statements.
+/// The key statements of a finished run. They make way for the caption while the user looks at a single step.
 #[component]
 pub fn KeySql(replay: Replay) -> impl IntoView {
-    let is_at_end = move || replay.is_over() && replay.position.get().is_none();
     let listed = Memo::new(move |_| {
-        replay.generation.track();
-        let shown = replay.shown();
-        // The statements of a live run pass too fast to read.
-        let seqs = match (is_at_end(), replay.is_live()) {
-            (true, _) => decisive(replay),
-            (false, true) => Vec::new(),
-            (false, false) => {
-                (shown.saturating_sub(RECENT_MAX)..shown).map(|index| index as u64 + 1).collect()
-            }
-        };
-        replay.with_entries(|entries| {
-            rows(seqs.iter().filter_map(|seq| entries.get(seq.checked_sub(1)? as usize)))
-        })
+        if !replay.is_at_rest() {
+            return Vec::new();
+        }
+        let entries = decisive(replay).into_iter().filter_map(|seq| replay.entry_as_soon_as_here(seq));
+        rows(entries.collect::<Vec<_>>().iter())
     });
     let row = |Row { actors, step }: Row| view! { <li><b>{actors.join(", ")}</b> " " {step.show()}</li> };
-    view! {
-        <section class="key-sql panel" aria-labelledby="key-sql-title" data-testid=testids::KEY_SQL>
-            <h2 id="key-sql-title" title=WITHOUT_BOOKKEEPING>{text(move || if is_at_end() { KEY } else { LATEST })}</h2>
-            <ol>{piece(move || listed.get().into_iter().map(row).each())}</ol>
-        </section>
-    }
+    piece(move || {
+        let rows = listed.get();
+        (!rows.is_empty()).then(|| {
+            view! {
+                <section class="key-sql" aria-labelledby="key-sql-title" data-testid=testids::KEY_SQL>
+                    <h3 id="key-sql-title" title=WITHOUT_BOOKKEEPING>{KEY}</h3>
+                    <ol>{rows.into_iter().map(row).each()}</ol>
+                </section>
+            }
+        })
+    })
 }
 
 /// The entries that the explanation's first sentence cites, and the evidence of the first violation (tracked).

@@ -63,7 +63,7 @@ fn Panel(manual: ManualMode, on_anew: Option<Callback<Restart>>, catalog: Catalo
     // Scroll to the buttons of a run that was started here; on a phone they are below the form.
     if on_anew.is_some() && offer.with_untracked(|offer| offer.as_ref().is_some_and(|offer| offer.may_choose))
     {
-        // With in-flight messages below the diagram, there is no room for what is above it.
+        // With in-flight messages below the timeline, there is no room for what is above it.
         let has_in_flight_messages =
             offer.with_untracked(|offer| offer.as_ref().is_some_and(|offer| offer.in_flight.is_some()));
         effect(move || browser::scroll_soon("hand", has_in_flight_messages));

@@ -20,7 +20,7 @@ pub(crate) const ON: &str = "Next entry";
 pub(crate) const TOO_MANY_MOVES: &str =
     "There are too many steps before this point to fit into an address. Go to an earlier point.";
 
-/// The playback controls below the diagram.
+/// The playback controls above the timeline.
 #[component]
 pub fn ReplayBar(
     /// Manual control of the run.
@@ -59,8 +59,6 @@ pub fn ReplayBar(
     view! {
         <div
             class="replay-bar"
-            class:is-empty=flag(move || replay.count.get() == 0 && !manual.is_replaced())
-            class:is-proof=flag(move || !replay.lit.with(Vec::is_empty))
             role="group"
             aria-label="Replay"
         >
@@ -78,7 +76,7 @@ pub fn ReplayBar(
             <StepButton label=ON icon=Icon::Forward testid=testids::STEP_FORWARD act=press(move || manual.step_on()) />
             <div class="track" title="Bars: faults. Lines: conflicts. Triangles: evidence of a violation.">
                 <div
-                    class="timeline"
+                    class="track-marks"
                     aria-hidden="true"
                     data-testid=testids::TIMELINE
                     inner_html=text(move || replay.timeline())

@@ -1,15 +1,15 @@
-//! Renders the tabs that open a lab's sections.
+//! Renders the tabs below a run, and holds which of their sections are open.
 //!
-//! Every section is always in the document. `style/pages/simple.css` hides those that are closed.
+//! Every section is always in the document. `style/parts/sections.css` hides those that are closed, unless the page
+//! has no scripts to open them.
 
 use leptos::prelude::*;
-use model::spec::catalog::ScenarioCard;
 
-use crate::labs::workbench::Workbench;
 use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, press, text};
 use crate::routes::address::{self, SECTION_KEY};
 use crate::testids;
+use crate::ui::labels;
 
 /// The id of the row of tabs.
 const TABS: &str = "sections";
@@ -23,9 +23,9 @@ pub enum Section {
     Checks,
     /// Counts, rates and latencies.
     Metrics,
-    /// The journal's entries.
+    /// The journal's entries, and the details of the selected one.
     Steps,
-    /// The database's rows.
+    /// The database's rows, and who waits for whom.
     Tables,
     /// The strategy's guarantees and source.
     Strategy,
@@ -33,73 +33,128 @@ pub enum Section {
     CrashPoints,
     /// The run repeated in each interleaving.
     Interleavings,
+    /// The settings with which the run was started.
+    Settings,
+    /// Pinning and downloading the run.
+    Save,
 }
 
 impl Section {
-    /// Each section with its name in an address and the text on its tab.
-    const ALL: [(Self, &'static str, &'static str); 8] = [
-        (Self::Explanation, "explanation", "Explanation"),
-        (Self::Checks, "checks", "Checks"),
-        (Self::Metrics, "metrics", crate::labs::panels::metrics::labels::TITLE),
-        (Self::Steps, "steps", "Steps"),
-        (Self::Tables, "tables", "Tables"),
-        (Self::Strategy, "strategy", crate::ui::labels::STRATEGY),
-        (Self::CrashPoints, "crash-points", "Crash points"),
-        (Self::Interleavings, "interleavings", "All interleavings"),
+    /// In the order of their tabs.
+    const ALL: [Self; 10] = [
+        Self::Explanation,
+        Self::Checks,
+        Self::Metrics,
+        Self::Steps,
+        Self::Tables,
+        Self::Strategy,
+        Self::CrashPoints,
+        Self::Interleavings,
+        Self::Settings,
+        Self::Save,
     ];
 
-    /// The sections that are open at first.
-    pub fn open_at_first() -> Vec<Self> {
-        if address::opens_all() {
-            Self::ALL.map(|(section, ..)| section).to_vec()
-        } else {
-            Vec::from_iter(Self::in_address())
+    /// The section's name in an address.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Explanation => "explanation",
+            Self::Checks => "checks",
+            Self::Metrics => "metrics",
+            Self::Steps => "steps",
+            Self::Tables => "tables",
+            Self::Strategy => "strategy",
+            Self::CrashPoints => "crash-points",
+            Self::Interleavings => "interleavings",
+            Self::Settings => "settings",
+            Self::Save => "save",
+        }
+    }
+
+    fn label(self) -> &'static str {
+        match self {
+            Self::Explanation => labels::EXPLANATION,
+            Self::Checks => "Checks",
+            Self::Metrics => super::metrics::labels::TITLE,
+            Self::Steps => "Steps",
+            Self::Tables => "Tables",
+            Self::Strategy => labels::STRATEGY,
+            Self::CrashPoints => "Crash points",
+            Self::Interleavings => "All interleavings",
+            Self::Settings => labels::ASKED,
+            Self::Save => "Save",
         }
     }
 
     /// The section that the page's address names.
     fn in_address() -> Option<Self> {
         let name = address::initial_value(SECTION_KEY)?;
-        Self::ALL.into_iter().find_map(|(section, known, _)| (known == name).then_some(section))
+        Self::ALL.into_iter().find(|section| section.name() == name)
+    }
+}
+
+/// The sections that are open. Copies refer to the same state.
+#[derive(Debug, Clone, Copy)]
+pub struct Sections(RwSignal<Vec<Section>>);
+
+impl Sections {
+    /// Opens the sections that the page's address asks for.
+    pub fn from_address() -> Self {
+        let open =
+            if address::opens_all() { Section::ALL.to_vec() } else { Vec::from_iter(Section::in_address()) };
+        Self(RwSignal::new(open))
     }
 
-    /// Returns the section's name in a URL.
-    pub fn name(self) -> &'static str {
-        Self::ALL
-            .into_iter()
-            .find_map(|(section, name, _)| (section == self).then_some(name))
-            .unwrap_or_default()
+    /// Whether a section is open (tracked).
+    pub fn is_open(self, section: Section) -> bool {
+        self.0.with(|open| open.contains(&section))
     }
 
-    /// Whether it is empty until something has run.
-    fn needs_run(self) -> bool {
-        !matches!(self, Self::Strategy | Self::CrashPoints | Self::Interleavings)
+    /// The names of the open sections, separated by spaces (tracked).
+    pub fn names(self) -> String {
+        self.0.with(|open| Vec::from_iter(open.iter().map(|section| section.name())).join(" "))
+    }
+
+    /// Opens a section in place of the others. If it is open already, the others stay open too.
+    pub fn open(self, section: Section) {
+        if !untrack(|| self.is_open(section)) {
+            self.0.set(vec![section]);
+        }
+    }
+
+    /// Opens a section, unless the user or the address has chosen one.
+    pub fn open_by_default(self, section: Section) {
+        if self.0.with_untracked(Vec::is_empty) {
+            self.open(section);
+        }
+    }
+
+    /// Closes every section.
+    pub fn close_all(self) {
+        self.0.set(Vec::new());
+    }
+
+    fn close(self, section: Section) {
+        self.0.update(|open| open.retain(|other| *other != section));
     }
 }
 
 /// The tabs. Pressing an open one closes it, and pressing another opens that one alone.
 #[component]
-pub fn Tabs(workbench: Workbench) -> impl IntoView {
-    let Workbench { form, replay, sections: open, .. } = workbench;
+pub fn Tabs(
+    /// The sections that are open.
+    sections: Sections,
+    /// Whether the page has a section now (tracked).
+    is_offered: Callback<Section, bool>,
+) -> impl IntoView {
     if Section::in_address().is_some() {
         effect(|| browser::scroll_soon(TABS, true));
     }
-    let may_crash = move || {
-        let (lab, scenario) = (form.lab(), form.value("scenario"));
-        form.catalog
-            .with_value(|catalog| catalog.scenario(&lab, &scenario).is_some_and(ScenarioCard::may_crash))
-    };
-    let tab = |(section, name, label): (Section, &'static str, &'static str)| {
-        let is_absent = flag(move || {
-            section.needs_run() && replay.state.get().is_none()
-                || section == Section::CrashPoints && !may_crash()
-        });
-        let is_open = move || open.with(|open| open.contains(&section));
+    let tab = |section: Section| {
         let toggle = press(move || {
-            if untrack(is_open) {
-                open.update(|open| open.retain(|other| *other != section));
+            if untrack(|| sections.is_open(section)) {
+                sections.close(section);
             } else {
-                open.set(vec![section]);
+                sections.open(section);
                 browser::scroll_soon(TABS, true);
             }
         });
@@ -107,18 +162,35 @@ pub fn Tabs(workbench: Workbench) -> impl IntoView {
             <button
                 type="button"
                 class="section-tab"
-                class:is-absent=is_absent
-                data-testid=format!("{}-{name}", testids::SECTION)
-                aria-expanded=text(move || is_open().to_string())
+                class:is-absent=flag(move || !is_offered.run(section))
+                data-testid=format!("{}-{}", testids::SECTION, section.name())
+                aria-expanded=text(move || sections.is_open(section).to_string())
                 on:click=toggle
             >
-                {label}
+                {section.label()}
             </button>
         }
     };
     view! {
         <div class="section-tabs" id=TABS role="group" aria-label="Details">
             {Section::ALL.into_iter().map(tab).each()}
+        </div>
+    }
+}
+
+/// Content that is visible while its section is open.
+#[component]
+pub fn InSection(
+    /// The sections that are open.
+    sections: Sections,
+    /// The section that the content belongs to.
+    section: Section,
+    /// The content.
+    children: Children,
+) -> impl IntoView {
+    view! {
+        <div class="run-section" class:is-open=flag(move || sections.is_open(section)) data-name=section.name()>
+            {children()}
         </div>
     }
 }

@@ -3,16 +3,14 @@
 use leptos::prelude::*;
 use model::journal::verdict::{Evidence, Judgement, Ruling, Verdict};
 use model::journal::wire::RunState;
-use model::spec::Spec;
 
 use crate::labs::state::CatalogHandle;
 use crate::labs::state::replay::Replay;
-use crate::labs::summary;
+use crate::labs::story;
 use crate::platform::reactive::{Each, flag, piece, press};
 use crate::testids;
 use crate::ui::icon::{Icon, Sign};
 use crate::ui::labels::ruling;
-use crate::ui::units::count;
 
 /// Shown while the run is queued.
 pub(crate) const QUEUED: &str = "The run is queued: the server is busy with other runs.";
@@ -41,8 +39,7 @@ pub fn VerdictPanel(
     let body = piece(move || match replay.verdict.get() {
         None => view! { <p class="quiet">{waiting()}</p> }.into_any(),
         Some(verdict) => {
-            let head =
-                headline(replay, &verdict, catalog.with_value(|catalog| summary::verdict(&verdict, catalog)));
+            let head = story::headline(&verdict, &catalog.read_value());
             let kind = head_class(&verdict);
             let judgements = verdict.judgements.into_iter();
             let judgements = judgements.map(|judgement| view! { <JudgementItem judgement replay catalog /> });
@@ -61,44 +58,6 @@ pub fn VerdictPanel(
             </div>
         </section>
     }
-}
-
-/// The verdict in one line. It appears only while the whole run is shown, so that it does not give away the end.
-#[component]
-pub fn VerdictLine(
-    /// The run.
-    replay: Replay,
-    /// The catalog, for titles.
-    catalog: CatalogHandle,
-) -> impl IntoView {
-    let line = piece(move || {
-        let is_at_end = replay.position.get().is_none();
-        let verdict = replay.verdict.get().filter(|_| is_at_end);
-        match verdict {
-            Some(verdict) => {
-                // An invariant's title looks like good news at a glance.
-                let summarize = if verdict.is_broken() { summary::breaches } else { summary::verdict };
-                let words =
-                    headline(replay, &verdict, catalog.with_value(|catalog| summarize(&verdict, catalog)));
-                let icon = match (verdict.holds(), verdict.is_broken()) {
-                    (true, _) => Icon::Tick,
-                    (_, true) => Icon::Cross,
-                    _ => Icon::Question,
-                };
-                view! { <p class=head_class(&verdict)><Sign icon=icon />{words}</p> }.into_any()
-            }
-            None => view! { <p class="verdict-head quiet">"No verdict yet."</p> }.into_any(),
-        }
-    });
-    view! { <div class="verdict">{line}</div> }
-}
-
-/// Adds the run's failures that break no invariant to the summary of its verdict.
-pub(crate) fn headline(replay: Replay, verdict: &Verdict, summary: String) -> String {
-    replay.run.with_untracked(|run| match run {
-        Some(run) => headline_text(summary, verdict, &run.spec),
-        None => summary,
-    })
 }
 
 fn head_class(verdict: &Verdict) -> &'static str {
@@ -165,7 +124,7 @@ fn EvidenceList(judgement: Judgement, replay: Replay) -> impl IntoView {
                 data-testid=format!("show-me-{name}")
                 on:click=press(move || {
                     replay.show_me(judgement.evidence.clone());
-                    crate::platform::browser::scroll_to_diagram();
+                    crate::platform::browser::scroll_to_outcome();
                 })
             >
                 {SHOW_ME}
@@ -202,37 +161,6 @@ fn EvidenceItem(evidence: Evidence, replay: Replay) -> impl IntoView {
                 Some(sql.into_iter().map(|sql| view! { <code>{sql.text.to_string()}</code> }).each())
             })}
         </li>
-    }
-}
-
-/// The failures that break no invariant, such as `11 of 16 buyers gave up`.
-fn unjudged(verdict: &Verdict, spec: &Spec) -> Option<String> {
-    let metrics = &verdict.metrics;
-    let (failed, all) = (metrics.gave_up, metrics.operations);
-    // An operation that crashed has no outcome.
-    let outcomes =
-        [metrics.done, metrics.replayed, metrics.sold_out].into_iter().fold(failed, u64::saturating_add);
-    let bound = if outcomes < all { "at least " } else { "" };
-    let (one, many, fate) = match spec.scenario.as_str() {
-        "stock" if all == spec.setting("buyers") => ("buyer", "buyers", "gave up"),
-        "stock" => ("purchase", "purchases", "failed"),
-        "transfer" => ("transfer", "transfers", "failed"),
-        "checkout" => ("order", "orders", "failed"),
-        // A dual write can end with an error although its transaction has committed.
-        _ => ("operation", "operations", "ended with an error"),
-    };
-    let failures = (failed > 0).then(|| format!("{bound}{failed} of {} {fate}", count(all, one, many)));
-    let repair = verdict.needs_a_person.then(|| "manual repair is needed".to_owned());
-    let all = Vec::from_iter(failures.into_iter().chain(repair));
-    (!all.is_empty()).then(|| all.join(", and "))
-}
-
-/// Adds the failures that break no invariant to the summary of a verdict.
-fn headline_text(summary: String, verdict: &Verdict, spec: &Spec) -> String {
-    match unjudged(verdict, spec) {
-        Some(failures) if verdict.holds() => format!("{summary}, but {failures}"),
-        Some(failures) => format!("{summary}; {failures}"),
-        None => summary,
     }
 }
 

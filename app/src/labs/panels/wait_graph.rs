@@ -7,7 +7,6 @@ use model::journal::event::{Lock, Text};
 use model::view::fold::{Awaited, Wait, Waits};
 
 use crate::labs::state::replay::Replay;
-use crate::pictures::diagram::svg::coordinate;
 use crate::platform::reactive::{Each, piece, text};
 use crate::testids;
 
@@ -157,6 +156,10 @@ fn line(arrow: &Wait, from: (f64, f64), to: (f64, f64), in_cycle: bool, is_mutua
         </g>
     }
     .into_any()
+}
+
+fn coordinate(value: f64) -> String {
+    format!("{value:.1}")
 }
 
 /// Returns the distance from the centre of an actor's box to its edge in this direction.

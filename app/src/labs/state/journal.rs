@@ -128,11 +128,6 @@ impl Journal {
         self.checkpoints.at(shown, &self.entries, &self.head)
     }
 
-    /// Counts the entries before the first one that was written after the run time `at_us`.
-    pub fn count_until(&self, at_us: u64) -> usize {
-        self.entries.iter().position(|entry| entry.at_us > at_us).unwrap_or(self.entries.len())
-    }
-
     /// Returns the seq of an actor's next entry after `seq`, or of its last one before.
     pub fn of_actor(&self, actor: &str, seq: u64, forwards: bool) -> Option<u64> {
         let index = usize::try_from(seq).unwrap_or(usize::MAX).min(self.entries.len());

@@ -185,7 +185,7 @@ impl ManualMode {
         replay.playing.get() || replay.is_followed() && !is_paused()
     }
 
-    /// Whether the run waits for the user's choice and the diagram is up to date (tracked).
+    /// Whether the run waits for the user's choice and the picture is up to date (tracked).
     pub fn is_asked(&self) -> bool {
         self.replay.offer.with(|offer| offer.as_ref().is_some_and(|offer| offer.may_choose))
             && self.replay.is_followed()

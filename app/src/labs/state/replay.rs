@@ -4,6 +4,7 @@ mod actor;
 mod evidence;
 mod flow;
 mod incoming;
+mod pin;
 mod playback;
 mod rerun;
 mod view_state;
@@ -13,21 +14,21 @@ use leptos::reactive::graph::Source;
 use model::journal::event::Entry;
 use model::journal::manual::Offer;
 use model::journal::verdict::{Evidence, Verdict};
-use model::journal::wire::{RunState, RunSummary};
+use model::journal::wire::{RunState, RunSummary, View};
 use model::view::fold::FoldedRun;
 
 use crate::labs::state::CatalogHandle;
 use crate::labs::state::journal::Journal;
-use crate::pictures::diagram::axis::{Axis, Zoom};
-use crate::pictures::diagram::picture::{View, Violation};
 use crate::platform::browser;
 use crate::platform::reactive::clear_subscribers;
 pub use rerun::Restart;
 
-/// The id of the caption of the selected entry, which is above the diagram, or below it on a phone.
+/// The id of the caption of the selected entry.
 pub const PICKED: &str = "picked";
-/// The minimum time between two frames of the diagram, in milliseconds.
+/// The minimum time between two frames of playback, in milliseconds.
 const FRAME_MS: u64 = 33;
+/// A run with more entries passes too fast for each to be read.
+const READABLE_ENTRIES_MAX: usize = 200;
 /// The number of entries of a finished run that are requested at a time. A long journal has hundreds of megabytes.
 const ENTRIES_PER_REQUEST: u64 = 10_000;
 
@@ -87,12 +88,12 @@ pub struct Replay {
     pub verdict: RwSignal<Option<Verdict>>,
     /// The explanation as HTML, once it is loaded.
     pub explanation: RwSignal<Option<String>>,
-    /// The axis that the user chose.
-    pub axis: RwSignal<Option<Axis>>,
-    /// The kind of diagram.
+    /// Whether the timeline is shown alone, or with the code.
     pub view: RwSignal<View>,
-    /// The diagram's zoom level.
-    pub zoom: RwSignal<Zoom>,
+    /// Whether the server keeps the run when it deletes older ones.
+    pub is_pinned: RwSignal<bool>,
+    /// Why the run could not be pinned or unpinned.
+    pub pin_problem: RwSignal<Option<String>>,
     /// Counts the runs that were opened here: the same seq in another run is another entry.
     pub generation: RwSignal<u64>,
     /// The manual actions that the run currently accepts.
@@ -120,9 +121,9 @@ impl Default for Replay {
             evidence: StoredValue::new(Vec::new()),
             verdict: RwSignal::new(None),
             explanation: RwSignal::new(None),
-            axis: RwSignal::new(None),
             view: RwSignal::default(),
-            zoom: RwSignal::new(Zoom::Auto),
+            is_pinned: RwSignal::new(false),
+            pin_problem: RwSignal::new(None),
             generation: RwSignal::new(0),
             offer: RwSignal::new(None),
             timer_generation: StoredValue::new(0),
@@ -154,7 +155,8 @@ impl Replay {
         self.selected.set(None);
         self.offer.set(None);
         self.lit.set(Vec::new());
-        self.zoom.set(Zoom::Auto);
+        self.is_pinned.set(run.pinned);
+        self.pin_problem.set(None);
         self.verdict.set(run.verdict.clone());
         self.explanation.set(None);
         self.state.set(Some(run.state));
@@ -258,17 +260,6 @@ impl Replay {
         self.selected.get().or_else(|| self.lit.with(|lit| lit.last().copied()))
     }
 
-    /// Returns the broken invariants and the entries that broke them (tracked).
-    pub fn breaches(&self, catalog: CatalogHandle) -> Vec<Violation> {
-        let of = |verdict: &Verdict| {
-            self.count.track();
-            self.with_entries(|entries| {
-                catalog.with_value(|catalog| Violation::of(verdict, catalog, entries))
-            })
-        };
-        self.verdict.with(|verdict| verdict.as_ref().map(of)).unwrap_or_default()
-    }
-
     /// Whether the run's consumers compete for the messages of one queue (tracked).
     pub fn shares_queue(&self, catalog: CatalogHandle) -> bool {
         let shares = |run: &RunSummary| catalog.with_value(|catalog| catalog.shares_queue(&run.spec));
@@ -285,6 +276,11 @@ impl Replay {
         matches!(self.state.get(), Some(RunState::Finished | RunState::Interrupted))
     }
 
+    /// Whether a finished run is shown whole, and no entry is selected or highlighted (tracked).
+    pub fn is_at_rest(&self) -> bool {
+        self.is_over() && self.position.get().is_none() && self.focus().is_none()
+    }
+
     /// Returns the reason why the run was interrupted, or an empty string.
     pub fn cut(&self) -> String {
         self.journal.with_value(|journal| journal.cut().unwrap_or_default().to_owned())
@@ -294,31 +290,6 @@ impl Replay {
     pub fn seek(&self, shown: usize) {
         let count = self.count.get_untracked();
         self.position.set((shown < count).then_some(shown));
-    }
-
-    /// Shows the entries written up to a run time, or all entries for `None`.
-    pub fn seek_time(&self, at_us: Option<u64>) {
-        match at_us {
-            Some(at_us) => self.seek(self.journal.with_value(|journal| journal.count_until(at_us))),
-            None => self.position.set(None),
-        }
-    }
-
-    /// The run time of the first entry after this moment, or of the last one before.
-    pub fn next_us(&self, at_us: u64, forwards: bool) -> Option<u64> {
-        self.with_entries(|entries| {
-            let moments = entries.iter().map(|entry| entry.at_us);
-            if forwards {
-                moments.filter(|next| *next > at_us).min()
-            } else {
-                moments.filter(|last| *last < at_us).max()
-            }
-        })
-    }
-
-    /// Returns the run time of the last loaded entry.
-    pub fn end_us(&self) -> u64 {
-        self.with_entries(|entries| entries.iter().map(|entry| entry.at_us).max().unwrap_or_default())
     }
 
     /// Stops playback and moves by some entries. While evidence is highlighted, a single step moves within the

@@ -32,7 +32,7 @@ pub fn CrashMatrix(workbench: Workbench) -> impl IntoView {
     // The scenario, and whether it has the panel.
     let shown = Memo::new(move |before: Option<&(String, bool)>| {
         let scenario = form.value("scenario");
-        let is_asked = workbench.sections.with(|open| open.contains(&Section::CrashPoints))
+        let is_asked = workbench.sections.is_open(Section::CrashPoints)
             || before.is_some_and(|(before, is_shown)| *is_shown && *before == scenario);
         let has_panel = |card: &ScenarioCard| !card.designs.is_empty() || is_asked && card.may_crash();
         let is_shown = form

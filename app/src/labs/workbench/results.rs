@@ -1,9 +1,9 @@
 //! Shows the workbench's current run and the actions that can follow it.
 
 use leptos::prelude::*;
-use leptos::task::spawn_local;
 use model::journal::verdict::{Judgement, Ruling, Verdict};
 use model::spec::Spec;
+use model::spec::catalog::ScenarioCard;
 
 use super::NextButton;
 use super::break_it::{BreakIt, ExamplePicture};
@@ -11,24 +11,23 @@ use super::crash_matrix::CrashMatrix;
 use super::interleavings::InterleavingsPanel;
 use super::state::Workbench;
 use super::strategy_table::StrategyTable;
-use crate::client::runs;
 use crate::frame::keys::RunKeys;
-use crate::labs::panels::Screen;
-use crate::labs::panels::sections::Tabs;
+use crate::labs::panels::save::SavePanel;
+use crate::labs::panels::sections::{InSection, Section, Tabs};
+use crate::labs::panels::{Details, Screen};
 use crate::labs::predict::Answer;
 use crate::labs::run::{start_explanation, start_feed};
 use crate::labs::state::form::Form;
 use crate::labs::state::replay::Replay;
 use crate::labs::{summary, workbench};
 use crate::learn::challenges::links::invariant_title;
-use crate::platform::browser;
 use crate::platform::reactive::{Each, effect, flag, piece, press, text};
 use crate::testids;
 
 /// Renders the run and the suggestions for what to try next.
 pub fn played(workbench: Workbench, presenting: RwSignal<bool>) -> AnyView {
-    let (form, replay, catalog) = (workbench.form, workbench.replay, workbench.form.catalog);
-    let every_order = view! { <InterleavingsPanel workbench /> }.into_any();
+    let Workbench { form, replay, manual, sections, .. } = workbench;
+    let catalog = form.catalog;
     let invitation = ViewFn::from(move || view! { <ExamplePicture workbench /><BreakIt workbench /> });
     start_feed(replay);
     start_explanation(replay);
@@ -36,27 +35,44 @@ pub fn played(workbench: Workbench, presenting: RwSignal<bool>) -> AnyView {
     let is_idle = move || replay.state.get().is_none() && !workbench.is_busy();
     crate::labs::clicker::offer_run(is_idle, move || workbench.run());
     view! {
-        <RunKeys manual=workbench.manual presenting on_run=Some(Callback::new(move |()| workbench.run())) />
+        <RunKeys manual presenting on_run=Some(Callback::new(move |()| workbench.run())) />
         <Screen
-            manual=workbench.manual
+            manual
             take_over=Callback::new(move |()| workbench.take_over())
-            on_anew=Some(Callback::new(move |anew| workbench.play_anew(anew)))
+            on_anew=Callback::new(move |anew| workbench.play_anew(anew))
             catalog
-            names=Signal::derive(move || scenario_and_strategy(form, replay))
             presenting
-            more=Some(every_order)
-            invitation=Some(invitation)
+            sections
+            action=next_step(workbench)
+            invitation
             is_earlier=flag(move || workbench.has_other_settings())
         >
-            <PresentedWorkload form presenting />
             <PrintedSettings form replay />
             <Answer said=workbench.said replay />
             <Reached workbench />
-            <NextSteps workbench />
-            <Tabs workbench />
         </Screen>
+        <PresentedWorkload form presenting />
+        <Tabs sections is_offered=Callback::new(move |section| is_offered(section, workbench)) />
+        <Details manual catalog names=Signal::derive(move || scenario_and_strategy(form, replay)) sections />
+        <InSection sections section=Section::Strategy><ReplayWithStrategy workbench /></InSection>
+        <InSection sections section=Section::Interleavings><InterleavingsPanel workbench /></InSection>
+        <InSection sections section=Section::Save><SavePanel replay><RunLink replay /></SavePanel></InSection>
     }
     .into_any()
+}
+
+/// Whether the lab has a tab for a section now (tracked).
+fn is_offered(section: Section, Workbench { form, replay, .. }: Workbench) -> bool {
+    match section {
+        Section::Strategy | Section::Interleavings => true,
+        Section::CrashPoints => {
+            let catalog = form.catalog.read_value();
+            catalog.scenario(&form.lab(), &form.value("scenario")).is_some_and(ScenarioCard::may_crash)
+        }
+        // The form has the settings.
+        Section::Settings => false,
+        _ => replay.state.get().is_some(),
+    }
 }
 
 /// Renders the tables that need no run: the guarantees of all strategies, and the crash points.
@@ -121,48 +137,29 @@ fn Reached(workbench: Workbench) -> impl IntoView {
     view! { <div class="said" aria-live="polite">{content}</div> }
 }
 
-/// After a run: its link and the suggested next run.
-#[component]
-fn NextSteps(workbench: Workbench) -> impl IntoView {
-    let link = piece(move || {
-        let id = workbench.replay.run.with(|run| run.as_ref().map(|run| run.id.clone()))?;
-        let (href, id) = (format!("{}/{id}", crate::labs::runs::PAGE), StoredValue::new(id));
-        // A link that is shared must keep working. If the run cannot be pinned, its page offers that again.
-        let pin = move |then: Option<String>| {
-            spawn_local(async move {
-                let _ = runs::pin(&id.get_value(), true).await;
-                then.inspect(|page| browser::navigate(page));
-            });
-        };
-        let page = href.clone();
-        let open = move |event: web_sys::MouseEvent| {
-            let stays = event.ctrl_key() || event.meta_key() || event.shift_key();
-            if !stays {
-                event.prevent_default();
-            }
-            pin((!stays).then(|| page.clone()));
-        };
-        Some(view! {
-            <a class="button" href=href data-testid=testids::RUN_LINK on:click=open on:contextmenu=move |_| pin(None)>
-                "Share or export this run"
-            </a>
-        })
-    });
+/// The suggested next run. A presentation hides the form, so it gets the form's Stop button and errors here too.
+fn next_step(workbench: Workbench) -> AnyView {
     let stop = move || {
         view! { <button type="button" class="button" on:click=press(move || workbench.stop())>{workbench::STOP}</button> }
     };
     view! {
-        <div class="next-steps">
-            <NextButton workbench class="button primary" testid=testids::TRY_NEXT />
-            " "
-            {link}
-            // A presentation hides the form, which normally has these.
-            <p class="when-presented">{piece(move || workbench.is_busy().then(stop))}</p>
-            <p class="fault when-presented" role="alert">{piece(move || workbench.problem.get())}</p>
-        </div>
-        <ReplayWithStrategy workbench />
+        <NextButton workbench class="button primary try-next-run" testid=testids::TRY_NEXT />
+        <p class="when-presented">{piece(move || workbench.is_busy().then(stop))}</p>
+        <p class="fault when-presented" role="alert">{piece(move || workbench.problem.get())}</p>
     }
     .into_any()
+}
+
+/// The link to the run's own page.
+#[component]
+fn RunLink(replay: Replay) -> impl IntoView {
+    piece(move || {
+        let href =
+            replay.run.with(|run| Some(format!("{}/{}", crate::labs::runs::PAGE, run.as_ref()?.id)))?;
+        Some(
+            view! { <a class="button" href=href data-testid=testids::RUN_LINK>"Open the run\u{2019}s own page"</a> },
+        )
+    })
 }
 
 /// After a run: replays its interleaving with another strategy that this database supports.

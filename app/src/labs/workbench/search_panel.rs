@@ -7,7 +7,7 @@ use model::spec::catalog::Catalog;
 use model::spec::retry::Retry;
 
 use super::state::Workbench;
-use crate::labs::panels::sections::Section;
+use crate::labs::panels::sections::{Section, Sections};
 use crate::labs::play::workbench_of;
 use crate::labs::summary;
 use crate::platform::reactive::{flag, piece, press, text};
@@ -104,9 +104,9 @@ pub fn SearchPanel(
     /// The section that this panel is.
     section: Section,
     /// The sections that are open.
-    open: RwSignal<Vec<Section>>,
+    open: Sections,
 ) -> impl IntoView {
-    let is_open = Memo::new(move |_| open.with(|open| open.contains(&section)));
+    let is_open = Memo::new(move |_| open.is_open(section));
     let [title, about, label] = words;
     view! {
         <details class="matrix glance panel" id=section.name() open=flag(move || is_open.get())>

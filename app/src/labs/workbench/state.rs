@@ -17,7 +17,7 @@ use model::spec::{Pace, Spec, query};
 use super::settings;
 use crate::client::runs;
 use crate::labs::panels::explanation;
-use crate::labs::panels::sections::Section;
+use crate::labs::panels::sections::{Section, Sections};
 use crate::labs::predict::Guess;
 use crate::labs::state::draft::{Draft, RUN_KEY, START_KEY, SUBJECT_KEY, SYMPTOM_KEY};
 use crate::labs::state::form::Form;
@@ -36,7 +36,7 @@ use crate::ui::labels::not_started;
 
 /// The error if the run cannot be restarted yet.
 const NOT_HEARD: &str =
-    "The last steps have not reached this page yet. Try again when they are in the diagram.";
+    "The last steps have not reached this page yet. Try again when they are in the timeline.";
 
 /// The status for cancelling a run that has already ended, which is not an error here.
 const ALREADY_ENDED: u16 = 409;
@@ -64,7 +64,7 @@ pub struct Workbench {
     /// The prediction that was made for the displayed run.
     pub said: RwSignal<Option<Guess>>,
     /// The sections that are open.
-    pub sections: RwSignal<Vec<Section>>,
+    pub sections: Sections,
     /// Whether the page was opened with `detail=all`. It then closes nothing by itself.
     pub opens_all: bool,
     is_starting: RwSignal<bool>,
@@ -84,6 +84,10 @@ pub struct Workbench {
 impl Workbench {
     /// Creates the workbench's state.
     pub fn new(form: Form, replay: Replay) -> Self {
+        let sections = Sections::from_address();
+        if untrack(|| replay.is_live()) {
+            sections.open_by_default(Section::Metrics);
+        }
         Self {
             form,
             replay,
@@ -91,7 +95,7 @@ impl Workbench {
             problem: RwSignal::new(None),
             guess: RwSignal::new(None),
             said: RwSignal::new(None),
-            sections: RwSignal::new(Section::open_at_first()),
+            sections,
             opens_all: address::opens_all(),
             is_starting: RwSignal::new(false),
             is_stopped: StoredValue::new(false),
@@ -131,7 +135,7 @@ impl Workbench {
     pub(super) fn start_example(&self, spec: Spec) {
         if !self.opens_all {
             settings::show(false);
-            self.sections.set(Vec::new());
+            self.sections.close_all();
         }
         self.start(spec);
     }
@@ -204,6 +208,9 @@ impl Workbench {
                         browser::push_history();
                     }
                     workbench.replay.open(run);
+                    if !spec.is_scheduled() {
+                        workbench.sections.open_by_default(Section::Metrics);
+                    }
                     if workbench.is_stopped.get_value() {
                         workbench.cancel();
                     }
@@ -212,8 +219,8 @@ impl Workbench {
                     match spec.pace {
                         // A manual run scrolls to its own panel.
                         _ if is_manual => {}
-                        Pace::Instant if !spec.is_scheduled() => browser::jump_to_diagram(),
-                        _ => browser::scroll_to_diagram(),
+                        Pace::Instant if !spec.is_scheduled() => browser::jump_to_outcome(),
+                        _ => browser::scroll_to_outcome(),
                     }
                 }
                 Err(problem) => {
@@ -413,15 +420,13 @@ impl Workbench {
         let is_sent = address::initial_value(START_KEY).is_some();
         once_alive(move || {
             if workbench.replay.run.with_untracked(Option::is_some) {
-                browser::jump_to_diagram();
+                browser::jump_to_outcome();
             } else if is_sent && browser::came_from_here() {
                 workbench.run();
             } else if settings::fits() {
                 // A user who sets up a run keeps the form, and sees the checks below the run.
                 settings::show(true);
-                if workbench.sections.with_untracked(Vec::is_empty) {
-                    workbench.sections.set(vec![Section::Checks]);
-                }
+                workbench.sections.open_by_default(Section::Checks);
             }
         });
     }

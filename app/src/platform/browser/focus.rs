@@ -31,6 +31,10 @@ pub fn is_typing(event: &web_sys::KeyboardEvent) -> bool {
     let target = event.target().and_then(|target| target.dyn_into::<HtmlElement>().ok());
     target.is_some_and(|target| match target.tag_name().as_str() {
         "INPUT" if target.class_list().contains("scrubber") => false,
+        // The steps of a timeline are radio buttons, and leave the other shortcuts to the page.
+        "INPUT" if target.closest(".run-timeline").is_ok_and(|timeline| timeline.is_some()) => {
+            event.key().starts_with("Arrow") || event.key() == "Enter"
+        }
         "INPUT" => event.key() != " " || target.get_attribute("type").as_deref() != Some("range"),
         "SELECT" | "TEXTAREA" => true,
         "BUTTON" | "A" | "SUMMARY" if matches!(event.key().as_str(), " " | "Enter") => true,

@@ -10,26 +10,10 @@
     }
 })();
 
-// In a presentation pictures are as high as the window has room for: they are drawn anew, as for another theme.
-addEventListener("resize", function () {
-    if (document.querySelector(".presenting")) {
-        dispatchEvent(new Event("themechange"));
-    }
+// A printout of strategies side by side says what was run.
+addEventListener("beforeprint", function () {
+    document.querySelector(".compare-asked")?.setAttribute("open", "");
 });
-
-// Paper is light, and a canvas does not follow the style sheet.
-(function () {
-    var root = document.documentElement;
-    addEventListener("beforeprint", function () {
-        root.setAttribute("data-printed", "");
-        document.querySelector(".compare-asked")?.setAttribute("open", "");
-        dispatchEvent(new Event("themechange"));
-    });
-    addEventListener("afterprint", function () {
-        root.removeAttribute("data-printed");
-        dispatchEvent(new Event("themechange"));
-    });
-})();
 
 // Whoever goes back or on to a page has touched it, though it is loaded anew for that (`following.rs`).
 (function () {

@@ -1,4 +1,4 @@
-//! Shows the strategy's source above the lanes and marks each actor's current line.
+//! Shows the strategy's source above the timeline and marks each actor's current line.
 
 mod revisions;
 
@@ -28,14 +28,14 @@ const NOW: &str = "code-now";
 
 /// The code at the current entry.
 #[component]
-pub fn Code(replay: Replay, catalog: CatalogHandle, hover: RwSignal<Option<u64>>) -> impl IntoView {
+pub(super) fn Code(replay: Replay, catalog: CatalogHandle) -> impl IntoView {
     let moment = Memo::new(move |_| {
-        let seq = described_entry(replay, Some(hover)).map_or_else(|| replay.shown(), |seq| seq as usize);
+        let seq = described_entry(replay).map_or_else(|| replay.shown(), |seq| seq as usize);
         seq.min(replay.count.get())
     });
     // In manual mode the user needs each actor's next line, not its last.
     let ahead = Memo::new(move |_| {
-        let looks_back = replay.position.get().is_some() || replay.focus().or(hover.get()).is_some();
+        let looks_back = replay.position.get().is_some() || replay.focus().is_some();
         let offer = replay.offer.get().filter(|offer| offer.mover == Mover::Manual);
         offer.filter(|_| !looks_back && !replay.is_over()).map(|offer| offer.actors).unwrap_or_default()
     });
@@ -51,7 +51,7 @@ pub fn Code(replay: Replay, catalog: CatalogHandle, hover: RwSignal<Option<u64>>
         browser::reveal_soon(NOW.to_owned(), LINES_AROUND);
     });
     view! {
-        <div class="diagram-code" data-testid=testids::DIAGRAM_CODE>
+        <div class="code-view" data-testid=testids::CODE_VIEW>
             <div class="code-lines" role="group" tabindex="0" aria-label="The strategy\u{2019}s code">{listing}</div>
             <p class="quiet">{text(move || about(moment.get(), !ahead.with(Vec::is_empty)))}</p>
         </div>

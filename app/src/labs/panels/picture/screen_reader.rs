@@ -39,7 +39,7 @@ fn throttled(is_due: StoredValue<bool>, pause: Duration, act: impl FnOnce() + 's
 
 /// A log of the latest entries. It is not announced, because speech is slower than a run.
 #[component]
-pub fn SpokenLog(replay: Replay) -> impl IntoView {
+pub(super) fn SpokenLog(replay: Replay) -> impl IntoView {
     let (spoken, is_due) = (RwSignal::new(replay.shown_now()), StoredValue::new(false));
     effect(move || {
         replay.shown();
@@ -52,7 +52,7 @@ pub fn SpokenLog(replay: Replay) -> impl IntoView {
     };
     let words = move |seq| replay.entry(seq).map(|entry| format!("{seq}. {}", replay.said(&entry)));
     view! {
-        <div class="visually-hidden" role="log" aria-live="off" aria-label=LOG data-testid=testids::DIAGRAM_LOG>
+        <div class="visually-hidden" role="log" aria-live="off" aria-label=LOG data-testid=testids::STEP_LOG>
             {rows(Arc::new(latest), Arc::new(move |row| view! { <p>{words(row.seq)}</p> }.into_any()))}
         </div>
     }
@@ -60,7 +60,7 @@ pub fn SpokenLog(replay: Replay) -> impl IntoView {
 
 /// Announces the caption: the current step, the selected entry or the highlighted evidence.
 #[component]
-pub fn Spoken(
+pub(super) fn Spoken(
     /// The run.
     replay: Replay,
     /// The catalog.
@@ -71,7 +71,7 @@ pub fn Spoken(
     let last = StoredValue::new((0, 0));
     effect(move || {
         replay.run.track();
-        described_entry(replay, None);
+        described_entry(replay);
         let is_asked = replay.offer.with(|offer| offer.as_ref().is_some_and(|offer| offer.may_choose));
         let pause = match replay.playing.get() || replay.is_followed() && !is_asked {
             false => PAUSE,
@@ -79,7 +79,7 @@ pub fn Spoken(
             true => MOVING_PAUSE,
         };
         throttled(is_due, pause, move || {
-            let seq = untrack(|| described_entry(replay, None));
+            let seq = untrack(|| described_entry(replay));
             let now = seq.unwrap_or_default();
             last.update_value(|last| *last = (now, now.saturating_sub(last.0)));
             said.set(untrack(|| caption_text(replay, catalog, seq)));

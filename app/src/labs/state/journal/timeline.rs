@@ -5,8 +5,7 @@ use model::journal::verdict::{Judgement, Ruling, Verdict};
 use model::view::fold::MarkKind;
 
 use super::Journal;
-use crate::pictures::diagram::marks::is_trouble;
-use crate::pictures::diagram::picture::decisive;
+use crate::pictures::run_timeline::decisive;
 
 /// The number of positions on the track. Marks at the same position are drawn once, so even the longest run has few.
 const POSITIONS: u64 = 200;
@@ -31,13 +30,19 @@ const SHAPES: [(&str, &str); 3] =
 impl Incident {
     /// The kind of problem that a mark shows, if any.
     pub fn of(kind: MarkKind) -> Option<Self> {
-        let is_between_actors =
-            matches!(kind, MarkKind::BlindWrite | MarkKind::Conflict | MarkKind::Refused | MarkKind::Unknown);
-        is_trouble(kind).then_some(if is_between_actors { Self::Conflict } else { Self::Fault })
+        match kind {
+            MarkKind::BlindWrite | MarkKind::Conflict | MarkKind::Refused | MarkKind::Unknown => {
+                Some(Self::Conflict)
+            }
+            MarkKind::Lost | MarkKind::Unreached | MarkKind::PutAside | MarkKind::Crash | MarkKind::Stall => {
+                Some(Self::Fault)
+            }
+            _ => None,
+        }
     }
 }
 
-/// Returns, for each broken invariant, the entry at which the diagram labels the violation.
+/// Returns, for each broken invariant, the entry that broke it.
 pub fn violations(verdict: &Verdict, entries: &[Entry]) -> Vec<(u64, Incident)> {
     let broken = verdict.judgements.iter().filter(|judgement| judgement.ruling == Ruling::Broken);
     let last = |judgement: &Judgement| judgement.evidence.last().map(|piece| piece.seq);

@@ -46,13 +46,13 @@ impl Replay {
     }
 
     /// Returns the position of the scrubber and of the table, outbox and wait panels (tracked): the selected entry, or
-    /// the last highlighted one. The lanes also show later entries.
+    /// the last highlighted one. The timeline also shows later entries.
     pub fn moment(&self) -> usize {
         let shown = self.shown();
         self.focus().map_or(shown, |seq| shown.min(seq as usize))
     }
 
-    /// Returns a panel's title, and names its position if the lanes show later entries (tracked).
+    /// Returns a panel's title, and names its position if the timeline shows later entries (tracked).
     pub fn titled(&self, title: &str) -> String {
         self.titled_at(title, self.moment())
     }

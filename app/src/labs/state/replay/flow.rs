@@ -37,7 +37,7 @@ impl Replay {
 }
 
 fn path_of(entries: &[Entry], own: &Entry, from: u64) -> Vec<Evidence> {
-    // Entries that only begin something or let time pass have no mark in the diagram.
+    // Entries that only begin something or let time pass are not worth a step of their own.
     let is_step = |entry: &Entry| {
         !matches!(
             entry.event,

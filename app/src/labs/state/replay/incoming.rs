@@ -6,9 +6,8 @@ use leptos::prelude::*;
 use model::journal::event::Entry;
 use model::journal::wire::{RunState, RunSummary};
 
-use super::{Connection, ENTRIES_PER_REQUEST, Replay};
+use super::{Connection, ENTRIES_PER_REQUEST, READABLE_ENTRIES_MAX, Replay};
 use crate::labs::state::journal::{ENTRIES_HELD_MAX, Journal};
-use crate::pictures::diagram::axis::BY_ENTRY_MAX;
 
 /// The minimum time between two frames of a long run. Eleven frames a second are enough to follow it, and each costs the
 /// main thread about 20 ms without a GPU.
@@ -43,7 +42,7 @@ impl Replay {
     /// Applies the queued entries, or in a long run defers them to a later animation frame.
     fn apply_throttled(self) {
         let now_ms = js_sys::Date::now();
-        let is_long = self.count.get_untracked() > BY_ENTRY_MAX;
+        let is_long = self.count.get_untracked() > READABLE_ENTRIES_MAX;
         let pause_ms = (self.apply_duration_ms.get_value() * COST_FACTOR)
             .clamp(LONG_RUN_FRAME_MS, LONG_RUN_FRAME_MS_MAX);
         let left_ms = pause_ms - (now_ms - self.applied_at_ms.get_value());

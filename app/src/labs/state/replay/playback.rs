@@ -13,12 +13,12 @@ const STEP_MS: u64 = 1_200;
 const REPLAY_MS: u64 = 18_000;
 
 impl Replay {
-    /// Whether the diagram is following a run in progress (tracked).
+    /// Whether the picture is following a run in progress (tracked).
     pub fn is_followed(&self) -> bool {
         self.position.get().is_none() && self.state.get() == Some(RunState::Running)
     }
 
-    /// Freezes the diagram while the run continues.
+    /// Freezes the picture while the run continues.
     pub fn hold(&self) {
         self.position.set(Some(self.count.get_untracked()));
     }

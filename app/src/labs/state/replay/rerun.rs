@@ -12,7 +12,9 @@ use model::spec::{Selector, Spec};
 
 use super::Replay;
 use crate::labs::panels::replay_bar;
-use crate::pictures::diagram::labels as diagram_labels;
+
+/// The error if there is nothing to repeat.
+const NO_RUN: &str = "There is no run to repeat. Press Run first.";
 
 /// The change with which a manual run is restarted.
 #[derive(Debug, Clone)]
@@ -69,7 +71,7 @@ impl Replay {
         step_name: &str,
         mut choices: Vec<Choice>,
     ) -> Result<Spec, &'static str> {
-        let Ok(choice) = step_name.parse::<Choice>() else { return Err(diagram_labels::EMPTY) };
+        let Ok(choice) = step_name.parse::<Choice>() else { return Err(NO_RUN) };
         choices.push(choice.clone());
         let Choice { actor, label, occurrence } = choice;
         let at = Selector { actor, step: label, nth: occurrence };
@@ -81,7 +83,7 @@ impl Replay {
             return Err(replay_bar::TOO_MANY_MOVES);
         }
         let spec = self.run.with_untracked(|run| run.as_ref().map(|run| run.spec.clone()));
-        let spec = spec.ok_or(diagram_labels::EMPTY)?;
+        let spec = spec.ok_or(NO_RUN)?;
         let spec = self.with_entries(|entries| with_live_crashes(&spec, entries, &choices));
         Ok(Spec { schedule: Schedule::Manual { choices }, ..spec })
     }

@@ -5,14 +5,13 @@ use model::journal::event::{Entry, Event, Refusal};
 use model::journal::verdict::{Ruling, Verdict};
 use model::journal::wire::ViewState;
 
-use super::Replay;
+use super::{READABLE_ENTRIES_MAX, Replay};
 use crate::labs::state::explanation;
-use crate::pictures::diagram::axis::{Axis, BY_ENTRY_MAX};
-use crate::pictures::diagram::picture::decisive;
+use crate::pictures::run_timeline::decisive;
 use crate::pictures::sentence;
 use crate::routes::address::{self, Pairs};
 
-/// A live run with more actors starts on the time axis, because it will have too many entries to read one by one.
+/// A live run with more actors has too many entries to read one by one.
 const READABLE_ACTORS_MAX: usize = 8;
 /// The most entries that can follow a step and only report its result.
 const RESULT_ENTRIES_MAX: usize = 5;
@@ -43,14 +42,6 @@ impl Replay {
         })
     }
 
-    /// The axis (tracked): the user's choice, or else time for a run that is long or has many live actors.
-    pub fn axis_now(&self) -> Axis {
-        self.axis.get().unwrap_or_else(|| {
-            let count = self.count.get();
-            if self.is_crowd() { Axis::Time } else { Axis::best_for(count) }
-        })
-    }
-
     /// Returns the entry that the caption describes (tracked). During a run or playback that is the newest, if there is
     /// time to read it. For a finished run that is shown whole, it is the decisive entry.
     pub fn happens_now(&self) -> Option<u64> {
@@ -64,7 +55,7 @@ impl Replay {
             return None;
         }
         let is_stopped = is_replayed && !self.playing.get();
-        if !is_stopped && self.count.get() > BY_ENTRY_MAX {
+        if !is_stopped && self.count.get() > READABLE_ENTRIES_MAX {
             return None;
         }
         let latest = self.shown() as u64;
@@ -122,9 +113,15 @@ impl Replay {
             matches!(event, Event::Conflict { .. } | Event::EngineRefused { .. } | Event::KnownAlready { .. })
         };
         self.with_entries(|entries| {
-            entries.iter().take(BY_ENTRY_MAX).find(|entry| protects(&entry.event)).map(|entry| entry.seq)
+            entries
+                .iter()
+                .take(READABLE_ENTRIES_MAX)
+                .find(|entry| protects(&entry.event))
+                .map(|entry| entry.seq)
         })
-        .or_else(|| explanation::cited_in_headline(*self).pop().filter(|seq| *seq <= BY_ENTRY_MAX as u64))
+        .or_else(|| {
+            explanation::cited_in_headline(*self).pop().filter(|seq| *seq <= READABLE_ENTRIES_MAX as u64)
+        })
     }
 
     /// The view's part of the page's address (tracked). It has no position during playback, because the user chose none.
