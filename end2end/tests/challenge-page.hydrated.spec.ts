@@ -3,6 +3,7 @@ import { AxeBuilder } from '@axe-core/playwright';
 import type { Locator } from '@playwright/test';
 import { expect, test, type Lab } from './lab.js';
 import { Server } from './server.js';
+import { sharedMarkdown } from './share.js';
 import { WORDING } from './wording.js';
 import { invariantOf } from './explained.js';
 
@@ -159,6 +160,21 @@ test('a given run is stepped, and only a sound strategy wins it', async ({ lab, 
   await play(lab, choose('inbox'));
   await ends(lab, 'solved', WORDING.everythingHeld);
   expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);
+});
+
+test('a finished run is shared, with its fix only once the challenge is solved', async ({ lab }) => {
+  const race = lab.at('game-moves');
+  await open(lab, 'two-buyers');
+  await expect(lab.at('share')).toHaveCount(0);
+  await play(lab, SOLUTIONS['two-buyers']!);
+  await expect(lab.at('game-headline')).toHaveText(/^Broken: No lost update/);
+  await expect.poll(() => sharedMarkdown(race)).toContain('**Fix');
+
+  await open(lab, 'two-buyers-safe');
+  await play(lab, [END]);
+  await ends(lab, 'not-yet');
+  await expect.poll(() => sharedMarkdown(race)).toContain('**Cause');
+  expect(await sharedMarkdown(race)).not.toContain('**Fix');
 });
 
 test('a result is marked as the earlier one once another strategy is chosen', async ({ lab }) => {

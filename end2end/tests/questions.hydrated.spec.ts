@@ -3,6 +3,7 @@ import { AxeBuilder } from '@axe-core/playwright';
 import type { Locator } from '@playwright/test';
 import { expect, test, type Lab } from './lab.js';
 import { Server } from './server.js';
+import { sharedMarkdown } from './share.js';
 import { WORDING } from './wording.js';
 
 test.use({ contextOptions: { reducedMotion: 'reduce' } });
@@ -24,6 +25,7 @@ test('every question stops before its result, and no place is mostly right', asy
       const picture = lab.at(`scene-${number}`).getByTestId('question-picture');
       await expect(picture.getByTestId('timeline-step').last(), `${name}/${number}`).toHaveAttribute('data-look', 'asked');
       await expect(picture.locator('[data-cause], [data-wrong]')).toHaveCount(0);
+      await expect(lab.at(`scene-${number}`).getByTestId('share')).toHaveCount(0);
       const scene = await play(lab, number);
       const unnamed = picture.locator('[data-look="asked"], [data-look="gap"], [data-look="folded"]');
       await expect(unnamed, `${name}/${number}`).toHaveCount(0);
@@ -33,6 +35,16 @@ test('every question stops before its result, and no place is mostly right', asy
   }
   // More than half of the questions have only two answers.
   for (const place of [0, 1, 2]) expect(places.filter((other) => other === place).length).toBeLessThan(0.55 * places.length);
+});
+
+test('the verdict and Share come with the answer, and go with it', async ({ lab }) => {
+  await lab.open('/lessons/lost-update');
+  const scene = await play(lab, 1);
+  const headline = scene.getByTestId('question-outcome').locator('b');
+  await expect(headline).toHaveText(/^Broken: No lost update/);
+  expect(await sharedMarkdown(scene)).toContain(`## ${await headline.textContent()}`);
+  await scene.getByRole('button', { name: 'Answer again' }).click();
+  await expect(scene.getByTestId('share')).toHaveCount(0);
 });
 
 test('backlogs of 2 and 10 share one scale', async ({ lab }) => {

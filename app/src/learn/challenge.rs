@@ -8,6 +8,7 @@ mod panes;
 mod plan;
 mod state;
 mod stepper;
+mod story;
 mod subject;
 
 use leptos::prelude::*;
@@ -49,6 +50,7 @@ fn Body(index: usize, catalog: CatalogHandle) -> impl IntoView {
     let game = Game::new(challenge.clone(), catalog);
     Effect::new(move || untrack(|| game.open()));
     game.follow_runs();
+    story::load_explanations(game);
     let name = challenge.name.clone();
     let place = place_text(index + 1, catalog.with_value(|catalog| catalog.challenges.len()));
     let options = (challenge.goal == Goal::Keep).then(|| view! { <Options game /> });

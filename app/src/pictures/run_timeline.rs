@@ -1,26 +1,36 @@
 //! Draws a lab's journal as the labelled timeline: a chip for each step that matters, and the judged values below.
 //!
-//! `chips` chooses and joins the steps, `gauges` reads the values, and a [`Focus`] says what a question needs. The
-//! labels are in `labels`, and the style is in `style/parts/run-picture.css`.
+//! `chips` chooses and joins the steps, `gauges` reads the values, `bands` finds leases and outages, and a [`Focus`] says
+//! what a question needs. For a large run, `viewport` draws an `excerpt`. The labels are in `labels`, and the style is
+//! in `style/parts/run-picture.css`.
 
+mod bands;
 mod chips;
+mod excerpt;
 mod focus;
 mod gauges;
+mod journal_view;
 pub(crate) mod labels;
 #[cfg(test)]
 mod tests;
+mod viewport;
 
 use leptos::prelude::*;
 use model::journal::event::{Entry, Event};
-use model::journal::verdict::{Judgement, Ruling, Verdict};
+use model::journal::verdict::{Judgement, Verdict};
 use model::spec::catalog::Catalog;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::focus::{Emphasis, Focus};
+pub(crate) use self::journal_view::JournalTimeline;
 use self::labels::Run;
+use self::viewport::{Place, Viewport};
 use super::step_view::Line;
-use super::timeline::{Action, Asked, Level, Moment, Playback, Timeline, TimelineView};
+use super::timeline::{Action, Asked, Band, Level, Moment, Playback, Selection, Timeline, TimelineView};
 use crate::platform::reactive::piece;
+
+/// The invariant that forbids reading a write that is later rolled back.
+const NO_ABORTED_READ: &str = "no-aborted-read";
 
 /// A run as it is drawn. The server computes this once for a recording.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,7 +38,10 @@ pub(crate) struct RunPicture {
     lanes: Vec<String>,
     pub steps: Vec<ChipDetails>,
     pub levels: Vec<Level>,
+    bands: Vec<Band>,
     question: Option<Question>,
+    /// What the picture of a large run leaves out.
+    omission: Option<String>,
 }
 
 /// One chip, with the details of its entries.
@@ -39,11 +52,16 @@ pub(crate) struct ChipDetails {
     /// The length of the journal before the step, and when the step is complete.
     entries_before: usize,
     entries: usize,
+    /// The sequence numbers of its entries.
+    seqs: Vec<u64>,
     sentence: String,
     sql: Vec<String>,
     /// The index of the step that sent what this one receives, or that this one undoes.
     source: Option<usize>,
     is_repeat: bool,
+    /// Whether the verdict cites one of its entries.
+    is_evidence: bool,
+    /// Whether one of its entries broke an invariant.
     is_cause: bool,
 }
 
@@ -69,20 +87,32 @@ impl RunPicture {
         focus: &Focus,
         catalog: Option<&Catalog>,
     ) -> Self {
-        let Some(mut run) = Run::of(whole).or_else(|| Run::of(entries)) else { return Self::default() };
-        let gauges = gauges::choose(&run, focus.emphasis);
-        run.entries = entries;
-        let mut picture = chips::draw(&run, focus);
-        picture.levels = gauges::levels(&run, &gauges, &picture.steps, catalog);
+        let Some(whole) = Run::of(whole).or_else(|| Run::of(entries)) else { return Self::default() };
+        Self::of_run(&whole.applied_to(entries), &whole, focus, catalog)
+    }
+
+    /// Draws a whole run if it fits, and otherwise the steps of its cause or a window. `entries` may be only the first
+    /// ones of the run that `verdict` judges.
+    pub fn of_any_size(entries: &[Entry], verdict: Option<&Verdict>, catalog: &Catalog) -> Self {
+        Viewport::default().draw(entries, verdict, &Place::END, Some(catalog))
+    }
+
+    fn of_run(run: &Run<'_>, whole: &Run<'_>, focus: &Focus, catalog: Option<&Catalog>) -> Self {
+        let gauges = gauges::choose(whole, focus.emphasis);
+        let mut picture = chips::draw(run, focus);
+        picture.levels = gauges::levels(run, &gauges, &picture.steps, catalog);
         picture
     }
 
     /// Removes the lanes without a step, and the question, which may be about one of them.
     pub fn without_idle_lanes(mut self) -> Self {
         for lane in (0..self.lanes.len()).rev() {
-            if self.steps.iter().all(|step| step.lane != lane) {
+            if self.steps.iter().all(|step| step.lane != lane)
+                && self.bands.iter().all(|band| band.lane != lane)
+            {
                 self.lanes.remove(lane);
                 self.steps.iter_mut().filter(|step| step.lane > lane).for_each(|step| step.lane -= 1);
+                self.bands.iter_mut().filter(|band| band.lane > lane).for_each(|band| band.lane -= 1);
             }
         }
         Self { question: None, ..self }
@@ -111,29 +141,61 @@ impl RunPicture {
         self.steps.partition_point(|step| step.entries <= entries)
     }
 
+    /// The number that is shown for the step that has this entry, if it is drawn.
+    pub fn number_of(&self, seq: u64) -> Option<usize> {
+        self.step_of(seq).map(|index| index + 1)
+    }
+
+    fn step_of(&self, seq: u64) -> Option<usize> {
+        self.steps.iter().position(|step| step.seqs.contains(&seq))
+    }
+
+    /// The whole picture. No step that the verdict cites is folded.
+    pub fn timeline(&self) -> Timeline {
+        self.timeline_at(&Place::END, false)
+    }
+
+    /// The picture with the steps that have happened at a place, and with its selection.
+    fn timeline_at(&self, place: &Place, is_in_card: bool) -> Timeline {
+        let shown = self.steps_within(place.shown);
+        let mut timeline = self.played(Playback { shown, asked: None, is_in_card });
+        for (moment, step) in timeline.moments.iter_mut().zip(&self.steps) {
+            moment.is_pinned = step.is_evidence;
+            moment.entry = step.seqs.first().copied();
+        }
+        timeline.selection = Some(Selection {
+            selected: place.selected.and_then(|seq| self.step_of(seq)),
+            highlighted: place.highlighted.iter().filter_map(|seq| self.step_of(*seq)).collect(),
+            latest: if shown < self.steps.len() { shown.checked_sub(1) } else { None },
+        });
+        timeline
+    }
+
     /// Renders the first `shown` steps.
     pub fn view(&self, shown: usize) -> AnyView {
-        render(self.timeline(Playback { shown, asked: None, is_in_card: true }))
+        render(self.played(Playback { shown, asked: None, is_in_card: true }))
     }
 
     /// Renders the steps before the question, and a chip for the step that it asks about.
     pub fn view_of_question(&self) -> AnyView {
         let asked = self.question.as_ref().map(|question| question.asked.clone());
-        render(self.timeline(Playback { shown: self.steps_before_question(), asked, is_in_card: true }))
+        render(self.played(Playback { shown: self.steps_before_question(), asked, is_in_card: true }))
     }
 
     /// Renders all steps and the announced one, across the page. The latest steps of an unfinished run never fold.
     pub fn view_across_page(&self, is_unfinished: bool) -> AnyView {
         let asked = self.question.as_ref().map(|question| question.asked.clone());
         let playback = Playback { shown: self.steps.len(), asked, is_in_card: false };
-        render(Timeline { is_unfinished, ..self.timeline(playback) })
+        render(Timeline { is_unfinished, ..self.played(playback) })
     }
 
-    fn timeline(&self, playback: Playback) -> Timeline {
+    fn played(&self, playback: Playback) -> Timeline {
         Timeline {
             level: self.levels.first().cloned(),
             more_levels: self.levels.iter().skip(1).cloned().collect(),
             playback: Some(playback),
+            bands: self.bands.clone(),
+            omission: self.omission.clone(),
             ..Timeline::new(self.lanes.clone(), self.steps.iter().zip(1..).map(moment).collect())
         }
     }
@@ -166,10 +228,23 @@ pub(crate) fn verdict_of(entries: &[Entry]) -> Option<&Verdict> {
     }
 }
 
-/// The judgements on the invariants that a finished journal breaks.
-fn broken(entries: &[Entry]) -> Vec<&Judgement> {
-    let all = verdict_of(entries).into_iter().flat_map(|verdict| &verdict.judgements);
-    all.filter(|judgement| judgement.ruling == Ruling::Broken).collect()
+/// The entry that broke an invariant: the last action of an actor in the evidence. The final read only reveals the
+/// violation. For an aborted read it is the read, not the rollback.
+pub(crate) fn decisive(judgement: &Judgement, entries: &[Entry]) -> Option<u64> {
+    for item in judgement.evidence.iter().rev() {
+        // An earlier entry of the evidence must not stand in for one that is not loaded yet.
+        let entry = entry_at(entries, item.seq)?;
+        let is_rollback = entry.event == Event::RolledBack && judgement.invariant == NO_ABORTED_READ;
+        if entry.actor.is_some() && !is_rollback {
+            return Some(entry.seq);
+        }
+    }
+    None
+}
+
+/// A journal has no gaps, so a sequence number gives the index.
+fn entry_at(entries: &[Entry], seq: u64) -> Option<&Entry> {
+    entries.get(usize::try_from(seq).ok()?.checked_sub(1)?)
 }
 
 /// The lengths of the journal at which [`RunTimeline`] gains a chip.

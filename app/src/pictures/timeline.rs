@@ -1,10 +1,14 @@
 //! Draws a run as a timeline: a lane for each actor, arrows for messages, and the wrong value as a line.
 //!
-//! Lessons, votes, challenges and labs use it for small runs; `interleave test` and exercises for runs with messages or three
-//! actors. Its steps are radio buttons, so a step can be selected in a page without scripts.
+//! It is the one picture of a run. A [`Timeline`] says what happened, `geometry` places it, and `view` renders it as HTML.
+//! Its steps are radio buttons, so a step can be selected in a page without scripts.
 //! Its style is `style/parts/timeline.css`.
 
+mod arrows;
+mod bands;
 mod chips;
+mod details;
+pub(crate) mod geometry;
 pub mod labels;
 mod layout;
 mod levels;
@@ -15,6 +19,8 @@ mod view;
 
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::bands::{Band, BandKind};
+pub(crate) use self::layout::CHIPS_MAX;
 pub use self::view::TimelineView;
 use super::step_view::Line;
 
@@ -36,8 +42,30 @@ pub struct Timeline {
     pub is_unfinished: bool,
     /// Further values, which are drawn below `level`.
     pub(crate) more_levels: Vec<Level>,
-    /// Set if the run is revealed step by step. No step is selected then.
+    /// Set if the run is revealed step by step. No step is selected then, unless `selection` says so.
     pub(crate) playback: Option<Playback>,
+    /// Leases, pauses and outages.
+    pub(crate) bands: Vec<Band>,
+    /// A sentence that says what the picture of a large run leaves out.
+    pub(crate) omission: Option<String>,
+    /// Set if the page around the timeline decides what is selected.
+    pub(crate) selection: Option<Selection>,
+}
+
+/// The moments that a page points at, by their indexes. None of them is folded.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Selection {
+    pub selected: Option<usize>,
+    /// The evidence that is being shown.
+    pub highlighted: Vec<usize>,
+    /// The last moment that is revealed, if later ones are not.
+    pub latest: Option<usize>,
+}
+
+impl Selection {
+    fn moments(&self) -> impl Iterator<Item = usize> {
+        self.highlighted.iter().copied().chain(self.selected).chain(self.latest)
+    }
 }
 
 /// How much of a run is revealed. Chips have their final places, and what went wrong is marked only at the end.
@@ -71,6 +99,10 @@ pub struct Moment {
     pub source: Option<usize>,
     /// It receives a message that was received before.
     pub is_repeat: bool,
+    /// It is never folded, because the verdict cites it.
+    pub(crate) is_pinned: bool,
+    /// The sequence number of the journal entry that its chip selects.
+    pub(crate) entry: Option<u64>,
 }
 
 /// An actor's step. Each text is a label of two or three words, which may have a line break.
@@ -127,6 +159,16 @@ impl Timeline {
         Self { lanes, moments, ..Self::default() }
     }
 
+    /// The name that is shown for a lane. A lab's buyer has the same name as in a scene.
+    pub(crate) fn lane_name(&self, lane: usize) -> String {
+        let actor = self.lanes.get(lane).map_or("", String::as_str);
+        // Only a lab's run has a playback. The sessions of a user's script or test keep their own names.
+        match actor.strip_prefix("buyer-") {
+            Some(number) if self.playback.is_some() => format!("Buyer {number}"),
+            _ => actor.to_owned(),
+        }
+    }
+
     fn levels(&self) -> impl Iterator<Item = &Level> {
         self.level.iter().chain(&self.more_levels)
     }
@@ -135,7 +177,7 @@ impl Timeline {
 impl Moment {
     /// A moment that receives nothing.
     pub fn new(lane: usize, action: Action, line: Line) -> Self {
-        Self { lane, action, line, source: None, is_repeat: false }
+        Self { lane, action, line, source: None, is_repeat: false, is_pinned: false, entry: None }
     }
 }
 

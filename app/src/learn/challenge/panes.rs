@@ -10,6 +10,7 @@ use model::view::tables::{Tables, key_of};
 
 use super::board::{ActorEntry, ActorEntryKind, Board};
 use super::state::Game;
+use super::story;
 use super::subject::{self, text};
 use crate::pictures::step_view::{Grid, Kind, Line, Rows, State, StepView, Trace};
 use crate::platform::browser;
@@ -60,6 +61,7 @@ pub fn Race(game: Game) -> impl IntoView {
     let latest = move || game.board.with(|board| board.moves.last().map(|last| last.sentence.clone()));
     view! {
         <section class="game-race panel" aria-label="The steps so far" data-testid="game-moves">
+            {story::headline(game)}
             {timeline}
             {invitation}
             <p class="visually-hidden" aria-live="polite">{latest}</p>
@@ -84,7 +86,7 @@ pub fn AllSteps(game: Game) -> impl IntoView {
         let (setup, trace) = game.board.with(|board| (board.setup.clone(), trace(board)));
         let final_rows = game.board.with(|board| board.ending.as_ref().map(|ending| ending.rows.clone()));
         view! {
-            <h2>"All steps"</h2>
+            <div class="timeline-headline"><h2>"All steps"</h2>{story::control(game)}</div>
             <p class="quiet">{setup}</p>
             <StepView trace label="Steps" testid="game-steps" mark_testid="game-evidence" />
             <p class="quiet">{final_rows}</p>

@@ -102,6 +102,11 @@ impl Game {
         }
     }
 
+    /// The run that is being played. It may be ahead of the board.
+    pub fn replay(self) -> Replay {
+        self.replay
+    }
+
     /// Starts the game, or continues the one that the player left unfinished.
     pub fn open(self) {
         let mut history: Vec<Spec> = work::load(&self.address()).unwrap_or_default();

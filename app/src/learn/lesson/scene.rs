@@ -12,6 +12,7 @@ use crate::labs::recording;
 use crate::labs::state::CatalogHandle;
 use crate::labs::state::draft::START_KEY;
 use crate::learn::subject::{self, Page, Subject};
+use crate::pictures::share::{self, Verdict};
 use crate::platform::browser;
 use crate::platform::reactive::{Each, attribute, effect, piece, piece_when, press, text};
 use crate::platform::static_site::StaticSite;
@@ -81,6 +82,7 @@ pub(super) fn Scene(
             <Picture quiz store=missing.unwrap_or(store) number is_own />
             <Answers quiz answers=answers.clone() order />
             <Feedback quiz answers number />
+            <Outcome quiz />
             <details class="scene-after" open=attribute(move || is_over().then_some("open"))>
                 <summary>"Explanation"</summary>
                 <div class="lesson-text">{paragraphs(&part.after)}</div>
@@ -215,6 +217,24 @@ fn Feedback(quiz: Quiz, answers: Vec<String>, number: usize) -> impl IntoView {
             {again}
         </div>
     }
+}
+
+/// The run's verdict, with Share. Both give the answer away, so they appear only with it.
+#[component]
+fn Outcome(quiz: Quiz) -> impl IntoView {
+    piece(move || {
+        quiz.right.get()?;
+        let story = quiz.recording.get()?.story()?;
+        let tone = if story.verdict == Verdict::Broken { "bad" } else { "plain" };
+        let headline = story.headline.clone();
+        let values = story.values.clone();
+        Some(view! {
+            <div class="timeline-headline" data-tone=tone data-testid="question-outcome">
+                <p><b>{headline}</b>" "<span>{values}</span></p>
+                {share::control(move || story.clone())}
+            </div>
+        })
+    })
 }
 
 /// The strategy and the database of a question's run.

@@ -5,8 +5,7 @@ use model::spec::names::{BUFFER, PROGRESS, SAGAS};
 
 use super::focus::{Emphasis, Focus};
 use super::labels::{self, Label, Run, step_name};
-use super::{ChipDetails, Question, RunPicture, broken};
-use crate::pictures::diagram::picture::decisive;
+use super::{ChipDetails, Question, RunPicture, bands, decisive};
 use crate::pictures::sentence;
 use crate::pictures::sql::explaining_rows;
 use crate::pictures::timeline::{Action, Asked};
@@ -29,45 +28,45 @@ enum Kind {
     Undo,
 }
 
-struct Chip<'a> {
-    lane: usize,
+/// Entries of one actor that are drawn as one step.
+pub(super) struct Chip<'a> {
+    pub lane: usize,
     kind: Kind,
     labels: Vec<Label>,
-    entries: Vec<&'a Entry>,
+    pub entries: Vec<&'a Entry>,
     /// The length of the journal before the chip, and when the chip is complete.
-    start: usize,
-    end: usize,
+    pub start: usize,
+    pub end: usize,
 }
 
-/// Returns the lanes, the steps and the question of a picture.
+/// Returns the lanes, the steps, the bands and the question of a picture.
 pub(super) fn draw(run: &Run<'_>, focus: &Focus) -> RunPicture {
     let is_crowd = focus.emphasis == Some(Emphasis::Contention);
+    let entries = in_order_of_start(run, focus);
     let mut lanes =
         if is_crowd { labels::crowd_lanes(run.header.actors.len()) } else { run.header.actors.clone() };
+    if run.is_excerpt {
+        lanes.retain(|actor| entries.iter().any(|(_, entry)| entry.actor.as_deref() == Some(actor)));
+    }
     let stop = focus.stop(run.entries);
     let is_before_cut = |end: usize| stop.as_ref().is_some_and(|stop| end <= stop.entries);
+    let side = |end: usize| (is_before_cut(end), focus.revealed.is_some_and(|revealed| end <= revealed));
     let mut chips: Vec<Chip<'_>> = Vec::new();
-    for (end, entry) in in_order_of_start(run.entries) {
+    for (end, entry) in entries {
         let kind = kind(run, entry);
         // The reads of a crowd's retries would bury its conflicts.
-        let is_crowded_out = is_crowd && kind == Kind::Read && !is_before_cut(end);
-        let is_left_out = is_crowded_out || focus.omits(entry) || is_minor(run, entry);
-        let is_drawn = kind == Kind::Fault || focus.adds(entry) || !is_left_out;
-        let label = if focus.emphasis == Some(Emphasis::EveryStep) && entry.step.is_some() {
-            Some(labels::any_step(run, entry))
-        } else {
-            labels::label(run, entry).filter(|_| is_drawn)
-        };
-        let Some(label) = label else { continue };
+        if is_crowd && kind == Kind::Read && !is_before_cut(end) && !focus.adds(entry) {
+            continue;
+        }
+        let Some(label) = label(run, focus, entry) else { continue };
         let label = if focus.is_dense() && !is_before_cut(end) { label.brief() } else { label };
         let lane = if is_crowd { usize::from(kind == Kind::Failure) } else { lane(&mut lanes, entry) };
         // A pause has the place of the entry before it.
-        let start = if matches!(entry.event, Event::Paused { .. }) { end } else { end - 1 };
+        let start = if is_whole_pause(run, entry) { end } else { end - 1 };
         let next = Chip { lane, kind, labels: vec![label], entries: vec![entry], start, end };
-        let last = chips.last_mut().filter(|last| is_before_cut(last.end) == is_before_cut(end));
-        match last.filter(|last| last.goes_on_with(&next, focus)) {
-            Some(last) => last.join(next),
-            None => chips.push(next),
+        match chips.last_mut() {
+            Some(last) if side(last.end) == side(end) && last.goes_on_with(&next, focus) => last.join(next),
+            _ => chips.push(next),
         }
     }
     let question = stop.as_ref().map(|stop| Question {
@@ -77,17 +76,52 @@ pub(super) fn draw(run: &Run<'_>, focus: &Focus) -> RunPicture {
             label: labels::asked(run, stop.is_asked.then_some(stop.step)),
         },
     });
+    // A crowd shares its lanes, so that no lane is the holder's.
+    let bands = if is_crowd { Vec::new() } else { bands::of(run, &chips, &mut lanes) };
     let steps = (0..chips.len()).map(|index| step(run, focus, &chips[index], &chips[..index])).collect();
-    RunPicture { lanes, steps, levels: Vec::new(), question }
+    RunPicture { lanes, steps, bands, question, ..RunPicture::default() }
+}
+
+/// Whether an entry gets a chip, or a part of one.
+pub(super) fn is_drawn(run: &Run<'_>, focus: &Focus, entry: &Entry) -> bool {
+    label(run, focus, entry).is_some()
+}
+
+/// The label of an entry, unless the picture leaves the entry out.
+fn label(run: &Run<'_>, focus: &Focus, entry: &Entry) -> Option<Label> {
+    let is_step = focus.emphasis == Some(Emphasis::EveryStep) && entry.step.is_some();
+    let is_pinned = entry.actor.is_some() && focus.pinned.contains(&entry.seq);
+    if is_step || is_pinned {
+        return Some(labels::any_step(run, entry));
+    }
+    let is_left_out = match entry.event {
+        Event::InFlight(_) => !focus.has_network,
+        _ if kind(run, entry) == Kind::Fault => false,
+        _ => focus.omits(entry) || is_minor(run, entry),
+    };
+    if is_left_out && !focus.adds(entry) { None } else { labels::label(run, entry) }
+}
+
+/// Whether an entry stands for a whole pause. A live run records the beginning of a pause too.
+fn is_whole_pause(run: &Run<'_>, entry: &Entry) -> bool {
+    matches!(entry.event, Event::Paused { .. }) && !run.was_announced(entry)
 }
 
 /// Returns each entry with the journal's length at its place. A pause is recorded when it ends, and drawn where it begins.
-fn in_order_of_start(entries: &[Entry]) -> Vec<(usize, &Entry)> {
-    let mut placed = Vec::from_iter((1..).zip(entries));
-    for (place, entry) in placed.iter_mut().filter(|(_, entry)| matches!(entry.event, Event::Paused { .. })) {
-        let previous = entries[..*place - 1].iter().rposition(|earlier| earlier.actor == entry.actor);
-        *place = previous.map_or(*place, |index| index + 1);
-    }
+fn in_order_of_start<'a>(run: &Run<'a>, focus: &Focus) -> Vec<(usize, &'a Entry)> {
+    let entries: Vec<&Entry> = match &focus.only {
+        Some(seqs) => seqs.iter().filter_map(|seq| run.entry(*seq)).collect(),
+        None => run.entries.iter().collect(),
+    };
+    let place = |entry: &Entry| match run.before(entry).next() {
+        Some(previous) => previous.seq,
+        None => entry.seq,
+    };
+    let placed = entries.into_iter().map(|entry| {
+        let seq = if is_whole_pause(run, entry) { place(entry) } else { entry.seq };
+        (seq as usize, entry)
+    });
+    let mut placed = Vec::from_iter(placed);
     placed.sort_by_key(|(place, _)| *place);
     placed
 }
@@ -99,6 +133,11 @@ fn lane(lanes: &mut Vec<String>, entry: &Entry) -> usize {
         Event::OutageEnded(outage) => outage.port.name(),
         _ => entry.actor.as_deref().unwrap_or("network"),
     };
+    lane_named(lanes, name)
+}
+
+/// The index of a lane, which is added if it is new.
+pub(super) fn lane_named(lanes: &mut Vec<String>, name: &str) -> usize {
     lanes.iter().position(|lane| lane == name).unwrap_or_else(|| {
         lanes.push(name.to_owned());
         lanes.len() - 1
@@ -134,7 +173,11 @@ fn kind(run: &Run<'_>, entry: &Entry) -> Kind {
             Kind::Message
         }
         Event::Blocked { .. } | Event::Queued { .. } | Event::LeaseRefused { .. } => Kind::Wait,
+        Event::Paused { .. } if run.was_announced(entry) => Kind::Plain,
         Event::Crashed
+        | Event::Vanished
+        | Event::InFlight(_)
+        | Event::PauseBegan { .. }
         | Event::Paused { .. }
         | Event::AckLost { .. }
         | Event::ConfirmLost { .. }
@@ -149,7 +192,7 @@ fn kind(run: &Run<'_>, entry: &Entry) -> Kind {
 /// Whether the run can be understood without this entry.
 fn is_minor(run: &Run<'_>, entry: &Entry) -> bool {
     match &entry.event {
-        Event::Read { row, .. } | Event::Wrote { row, .. } => !run.rows.contains(&row),
+        Event::Read { row, .. } | Event::Wrote { row, .. } => !run.is_about(row),
         Event::TransactionBegan { .. } => !run.takes_write_lock(entry),
         Event::Committed | Event::RolledBack => !run.ends_writes(entry),
         Event::LeaseReleased(released) => released.freed.is_none(),
@@ -162,7 +205,8 @@ fn is_minor(run: &Run<'_>, entry: &Entry) -> bool {
         Event::Pruned(pruned) => pruned.rows.is_empty(),
         // An ack matters if the work is still to come.
         Event::Acked { .. } => run.header.spec.setting("acknowledged") == 0,
-        Event::Claimed { .. } | Event::NothingThere | Event::Restarted => true,
+        // The end of a pause's band says that its actor resumes.
+        Event::Claimed { .. } | Event::NothingThere | Event::Restarted | Event::Paused { .. } => true,
         // The shop has many stages, so a message's arrow leads directly to its effect.
         Event::Delivered { .. } | Event::Looked { .. } => run.header.spec.scenario == "shop",
         _ => false,
@@ -182,7 +226,9 @@ impl Chip<'_> {
             }
             _ => false,
         };
-        self.lane == next.lane && continues
+        // An excerpt may leave out the end of one operation and the beginning of the next.
+        let [own, other] = [self, next].map(|chip| (&chip.entries[0].operation, chip.entries[0].attempt));
+        self.lane == next.lane && continues && (focus.only.is_none() || own == other)
     }
 
     fn is_commit(&self) -> bool {
@@ -199,7 +245,16 @@ impl Chip<'_> {
         self.end = next.end;
     }
 
-    fn has(&self, seq: u64) -> bool {
+    /// The run time at which the step happens, or at which its pause begins.
+    pub fn at_us(&self) -> u64 {
+        let first = self.entries[0];
+        match first.event {
+            Event::Paused { for_us } if self.kind == Kind::Fault => first.at_us.saturating_sub(for_us),
+            _ => first.at_us,
+        }
+    }
+
+    pub fn has(&self, seq: u64) -> bool {
         self.entries.iter().any(|entry| entry.seq == seq)
     }
 
@@ -222,7 +277,8 @@ fn step(run: &Run<'_>, focus: &Focus, chip: &Chip<'_>, earlier: &[Chip<'_>]) -> 
     let received = received(run, chip, earlier).filter(|_| focus.emphasis != Some(Emphasis::Backlogs));
     let undone = run.undone_by(chip.entries[0]).map(|undone| undone.seq);
     let source = undone.or_else(|| run.sender(received?));
-    let mut broken = broken(run.entries).into_iter();
+    let broken = run.broken();
+    let mut evidence = broken.iter().flat_map(|judgement| &judgement.evidence);
     let told = || chip.entries.iter().take(DETAILS_MAX);
     let statements = told().flat_map(|entry| explaining_rows(&entry.sql));
     ChipDetails {
@@ -230,11 +286,15 @@ fn step(run: &Run<'_>, focus: &Focus, chip: &Chip<'_>, earlier: &[Chip<'_>]) -> 
         action: chip.action(),
         entries_before: chip.start,
         entries: chip.end,
+        seqs: chip.entries.iter().map(|entry| entry.seq).collect(),
         sentence: Vec::from_iter(told().map(|entry| sentence::of(entry))).join(" "),
         sql: statements.map(|fragments| fragments.into_iter().map(|(_, text)| text).collect()).collect(),
         source: source.and_then(|seq| earlier.iter().position(|chip| chip.has(seq))),
         is_repeat: received.is_some_and(|entry| run.is_redelivery(entry)),
-        is_cause: broken.any(|judgement| decisive(judgement, run.entries).is_some_and(|seq| chip.has(seq))),
+        is_evidence: evidence.any(|item| chip.has(item.seq)),
+        is_cause: broken
+            .iter()
+            .any(|judgement| decisive(judgement, run.entries).is_some_and(|seq| chip.has(seq))),
     }
 }
 

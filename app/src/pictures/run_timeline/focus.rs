@@ -15,6 +15,14 @@ pub(crate) struct Focus {
     /// Steps that are drawn, although a picture usually leaves them out.
     with: Vec<String>,
     pub(super) emphasis: Option<Emphasis>,
+    /// Whether the network gets a lane for what it does to messages. In a lesson, that would give the answer away.
+    pub(super) has_network: bool,
+    /// Entries that are drawn in any case, because the page points at them.
+    pub(super) pinned: Vec<u64>,
+    /// The only entries that may be drawn, in order, if the picture is an excerpt.
+    pub(super) only: Option<Vec<u64>>,
+    /// The number of entries that are revealed. No chip joins one of them with a later entry.
+    pub(super) revealed: Option<usize>,
 }
 
 /// A step as a schedule names it, such as `buyer-2/write#1`.
@@ -38,12 +46,22 @@ pub(super) struct Stop<'a> {
 
 impl Focus {
     /// A run without a question.
-    pub const WHOLE: Self = Self { cut: None, without: Vec::new(), with: Vec::new(), emphasis: None };
+    pub const WHOLE: Self = Self {
+        cut: None,
+        without: Vec::new(),
+        with: Vec::new(),
+        emphasis: None,
+        has_network: true,
+        pinned: Vec::new(),
+        only: None,
+        revealed: None,
+    };
 
     /// The focus of a lesson's question.
     pub fn of(picture: &Picture) -> Self {
         let Picture { before, after, with, without, about, .. } = picture.clone();
-        Self { cut: before.map(Cut::Before).or(after.map(Cut::After)), without, with, emphasis: about }
+        let cut = before.map(Cut::Before).or(after.map(Cut::After));
+        Self { cut, without, with, emphasis: about, has_network: false, ..Self::WHOLE }
     }
 
     #[cfg(test)]

@@ -9,13 +9,10 @@ use model::view::fold::{FoldedRun, PROVIDER};
 use model::view::tables::Tables;
 
 use super::focus::Emphasis;
-use super::labels::{Run, levels, number, text};
-use super::{ChipDetails, broken};
-use crate::pictures::diagram::picture::decisive;
+use super::labels::{ROWS_MAX, Run, levels, number, text};
+use super::{ChipDetails, decisive};
 use crate::pictures::timeline::Level;
 
-/// The values of a run with more rows than this are not drawn one by one.
-const ROWS_MAX: usize = 3;
 /// These invariants are about what was read or answered. The stored values may be right, so no level is marked.
 const NOT_ABOUT_STORED_VALUES: [&str; 8] = [
     "every-request-answered",
@@ -100,7 +97,7 @@ fn mark_anomalies(
     levels: &mut [Level],
     catalog: &Catalog,
 ) {
-    let mut broken = broken(run.entries);
+    let mut broken = run.broken();
     broken.retain(|judgement| !NOT_ABOUT_STORED_VALUES.contains(&judgement.invariant.as_str()));
     let shown_by = |judgement: &Judgement| gauges.iter().position(|gauge| gauge.shows(&judgement.invariant));
     let fallback = broken.iter().all(|judgement| shown_by(judgement).is_none()).then_some(0);

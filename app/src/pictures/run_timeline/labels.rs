@@ -4,10 +4,11 @@ pub(crate) mod levels;
 mod run;
 mod steps;
 
-use model::journal::event::{Entry, Event};
+use model::journal::event::{Entry, Event, Outcome};
 
-pub(crate) use self::run::{Run, is_declined, number, step_name, text};
+pub(crate) use self::run::{LOOKAROUND_MAX, ROWS_MAX, Run, is_declined, is_outage, number, step_name, text};
 pub(crate) use self::steps::label;
+use crate::ui::units::duration;
 
 pub(crate) const AND_COMMITS: &str = "and commits";
 
@@ -91,14 +92,25 @@ pub(crate) fn asked(run: &Run<'_>, entry: Option<&Entry>) -> String {
 /// The label of any step, including those that a picture usually leaves out.
 pub(crate) fn any_step(run: &Run<'_>, entry: &Entry) -> Label {
     match (&entry.event, step_name(entry)) {
-        (Event::Read { row, .. }, _) if !run.rows.contains(&row) => {
-            Label::new(format!("reads {}", row.key), "")
-        }
-        (Event::Wrote { row, .. }, _) if !run.rows.contains(&row) => {
-            Label::new(format!("writes {}", row.key), "")
-        }
+        (Event::Read { row, .. }, _) if !run.is_about(row) => Label::new(format!("reads {}", row.key), ""),
+        (Event::Wrote { row, .. }, _) if !run.is_about(row) => Label::new(format!("writes {}", row.key), ""),
         (Event::OperationBegan { .. }, "accept") => Label::new("accepts", ""),
         (Event::OperationEnded { .. }, "respond") => Label::new("responds", ""),
-        (_, name) => label(run, entry).unwrap_or_else(|| Label::new(name, "")),
+        _ => label(run, entry).unwrap_or_else(|| bookkeeping(entry)),
+    }
+}
+
+/// The label of an entry that explains nothing, and is drawn only on request.
+fn bookkeeping(entry: &Entry) -> Label {
+    match &entry.event {
+        Event::OperationBegan { .. } => Label::new("starts", entry.operation.as_deref().unwrap_or_default()),
+        Event::OperationEnded { outcome: Outcome::Unknown(_) } => Label::new("outcome", "unknown"),
+        Event::OperationEnded { .. } => Label::new("ends", entry.operation.as_deref().unwrap_or_default()),
+        Event::Thought { for_us } => Label::new("thinks", format!("for {}", duration(*for_us))),
+        Event::RetryPlanned { wait_us, .. } => Label::new("will retry", format!("in {}", duration(*wait_us))),
+        Event::Claimed { .. } => Label::new("finds", "nothing"),
+        Event::Reconnected(_) => Label::new("reconnects", ""),
+        Event::CrashLooped { .. } => Label::new("is in a", "crash loop"),
+        event => Label::new(event.name().replace('-', " "), ""),
     }
 }

@@ -1,5 +1,9 @@
 //! Tests the pictures of recorded journals.
 
+mod bands;
+mod journal;
+mod sizes;
+
 use super::*;
 
 const OPTIMISTIC: &str = include_str!("../../../../crates/model/tests/golden/optimistic-sqlite.jsonl");

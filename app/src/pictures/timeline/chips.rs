@@ -15,7 +15,7 @@ const LATEST_KEPT: usize = 3;
 
 /// How a chip is drawn.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Look {
+pub(crate) enum Look {
     Plain,
     /// Its transaction is still open when it ends.
     Uncommitted,
@@ -40,7 +40,7 @@ impl Look {
 
 /// One or more moments.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Chip {
+pub(crate) struct Chip {
     pub lane: usize,
     pub moments: Range<usize>,
     pub label: String,
@@ -48,7 +48,7 @@ pub(super) struct Chip {
     pub is_cause: bool,
 }
 
-/// How much a picture leaves out. Causes and faults always stay.
+/// How much a picture leaves out. Causes, faults and pinned moments always stay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Folding {
     None,
@@ -169,17 +169,21 @@ pub(super) fn folded(timeline: &Timeline, chips: &[Chip], is_kept: &[bool], fold
 }
 
 /// A line has two numbers if it includes its commit, and none if it is no step of its own.
-pub(super) fn step_numbers(moments: &[Moment]) -> Vec<&str> {
+pub(crate) fn step_numbers(moments: &[Moment]) -> Vec<&str> {
     let numbers =
         moments.iter().flat_map(|moment| moment.line.number.split(|sign: char| !sign.is_ascii_digit()));
     numbers.filter(|number| !number.is_empty()).collect()
 }
 
-/// For each chip, whether `folding` must keep it.
-pub(super) fn kept(timeline: &Timeline, chips: &[Chip], folding: Folding) -> Vec<bool> {
+/// For each chip, whether `folding` must keep it. The `wanted` moments are kept as if they were pinned.
+pub(super) fn kept(timeline: &Timeline, chips: &[Chip], wanted: &[usize], folding: Folding) -> Vec<bool> {
     let is_needed = |(index, chip): (usize, &Chip)| {
         folding == Folding::None
             || chip.is_cause
+            || chip
+                .moments
+                .clone()
+                .any(|moment| timeline.moments[moment].is_pinned || wanted.contains(&moment))
             || chip.look == Look::Fault
             || chip.look == Look::Failure && folding < Folding::All
             || timeline.is_unfinished && index + LATEST_KEPT >= chips.len()

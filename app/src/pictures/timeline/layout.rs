@@ -17,7 +17,9 @@ const SCROLLED_WIDTH_MAX: f64 = 200.0;
 /// A label longer than this is wrapped. The first length with which the picture is comfortable is used.
 const LINE_CHARACTERS: [usize; 4] = [usize::MAX, 16, 12, 8];
 /// Only the last chips are drawn if more than this are marked.
-const CHIPS_MAX: usize = 80;
+pub(crate) const CHIPS_MAX: usize = 80;
+/// The moments on each side of a selected one that come out of its fold with it.
+const UNFOLDED_BESIDE: usize = 2;
 const CHARACTER: f64 = 0.53;
 const BOLD_CHARACTER: f64 = 0.57;
 const PADDING: f64 = 1.2;
@@ -31,14 +33,14 @@ const ANOMALY_WIDTH_MAX: f64 = 11.0;
 
 /// A chip with its place. Its label may have a line break.
 #[derive(Debug, Clone, PartialEq)]
-pub(super) struct Placed {
+pub(crate) struct Placed {
     pub chip: Chip,
     pub left: f64,
     pub width: f64,
 }
 
 #[derive(Debug, Clone, Default, PartialEq)]
-pub(super) struct Layout {
+pub(crate) struct Layout {
     pub chips: Vec<Placed>,
     pub width: f64,
     /// Whether no step is still to be revealed.
@@ -57,7 +59,17 @@ impl Placed {
 
 impl Layout {
     pub fn of(timeline: &Timeline) -> Self {
-        let mut layout = Self::of_all_moments(timeline);
+        let mut layout = Self::of_all_moments(timeline, &[]);
+        // Selecting a visible chip must not move it, so the selection counts only if it lies in a fold.
+        let is_folded =
+            |moment| layout.find(moment).is_none_or(|chip| layout.chips[chip].chip.look.is_fold());
+        if let Some(selection) = timeline.selection.as_ref().filter(|it| it.moments().any(is_folded)) {
+            let mut wanted = Vec::from_iter(selection.moments());
+            if let Some(selected) = selection.selected {
+                wanted.extend(selected.saturating_sub(UNFOLDED_BESIDE)..=selected + UNFOLDED_BESIDE);
+            }
+            layout = Self::of_all_moments(timeline, &wanted);
+        }
         let playback = timeline.playback.as_ref();
         if let Some(playback) = playback.filter(|it| it.shown < timeline.moments.len() || it.asked.is_some())
         {
@@ -95,7 +107,7 @@ impl Layout {
         }
     }
 
-    fn of_all_moments(timeline: &Timeline) -> Self {
+    fn of_all_moments(timeline: &Timeline, wanted: &[usize]) -> Self {
         let all = chips::of(timeline);
         let width_max = match (timeline.is_unfinished, all.iter().any(|chip| chip.is_cause)) {
             _ if timeline.playback.as_ref().is_some_and(|it| it.is_in_card) => PLAYED_WIDTH_MAX,
@@ -112,9 +124,9 @@ impl Layout {
             layout.width <= width_max && layout.chips.len() < CHIPS_MAX
         };
         let mut foldings = [Folding::None, Folding::WithinLanes, Folding::AcrossLanes].into_iter();
-        let folding = foldings.find(|folding| fits(&chips::kept(timeline, &all, *folding), *folding));
+        let folding = foldings.find(|folding| fits(&chips::kept(timeline, &all, wanted, *folding), *folding));
         let folding = folding.unwrap_or(Folding::All);
-        let mut is_kept = chips::kept(timeline, &all, folding);
+        let mut is_kept = chips::kept(timeline, &all, wanted, folding);
         // The room that is left unfolds chips again.
         for _ in 0..CHIPS_MAX {
             let Some(next) = next_to_unfold(&is_kept) else { break };

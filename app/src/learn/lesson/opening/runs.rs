@@ -5,16 +5,18 @@ use std::time::Duration;
 use leptos::prelude::*;
 use model::journal::event::{Entry, Event};
 use model::shop::scenes::SceneSpec;
+use model::spec::catalog::Catalog;
 use model::spec::{Pace, Spec};
 
 use super::{controls, first_side};
 use crate::frame::clicker::Sentence;
 use crate::labs::play::workbench_of;
 use crate::labs::state::CatalogHandle;
-use crate::labs::summary;
+use crate::labs::story::{self, Findings, Reasons};
 use crate::learn::subject::{self, Page, Subject};
-use crate::pictures::run_timeline::{RunTimeline, stops};
-use crate::platform::reactive::{attribute, effect, piece, text};
+use crate::pictures::run_timeline::{Focus, RunPicture, RunTimeline, stops, verdict_of};
+use crate::pictures::share::{self, Story};
+use crate::platform::reactive::{attribute, effect, piece, piece_when, text};
 
 const STEP_EVERY: Duration = Duration::from_millis(600);
 /// The count of shown entries that stands for the whole run.
@@ -49,14 +51,14 @@ pub fn show(
         _ => None,
     };
     let tone = move || Some(if verdict()?.is_broken() { "bad" } else { "good" });
+    let endings = StoredValue::new(endings);
+    let ending = move || endings.with_value(|endings| endings.get(side.get()).cloned().unwrap_or_default());
     let sentence = text(move || {
         if shown.get() == UNPLAYED {
             return unplayed(scene.button);
         }
         let Some(verdict) = verdict() else { return "The run plays, step by step.".to_owned() };
-        let describe = if verdict.is_broken() { summary::breaches } else { summary::verdict };
-        let headline = catalog.with_value(|catalog| describe(&verdict, catalog));
-        format!("{headline}. {}", endings.get(side.get()).map_or("", String::as_str))
+        format!("{}. {}", story::headline(&verdict, &catalog.read_value()), ending())
     });
     let offered = {
         let sentence = sentence.clone();
@@ -73,14 +75,35 @@ pub fn show(
         let entries = journal();
         view! { <RunTimeline entries shown catalog /> }
     });
+    let story = move || untrack(|| story_of(scene, side.get(), &journal(), &catalog.read_value()));
+    let share = piece_when(move || shown.get() == WHOLE, move || share::control(story));
     view! {
         {controls(scene, side, Callback::new(move |()| step_from(UNPLAYED)), offered)}
-        <p class="opening-verdict" role="status" data-tone=attribute(tone)>{sentence}</p>
+        <div class="timeline-headline">
+            <p class="opening-verdict" role="status" data-tone=attribute(tone)>{sentence}</p>
+            {share}
+        </div>
         <div>{timeline}</div>
         <p class="opening-source quiet">"Recorded from real transactions on SQLite."</p>
         <a class="opening-link live-only" href=address>"Open in the lab"</a>
     }
     .into_any()
+}
+
+/// The story of one side. Its fix is the scene's side that does not break.
+fn story_of(scene: &SceneSpec, side: usize, entries: &[Entry], catalog: &Catalog) -> Story {
+    let picture = RunPicture::of(entries, &Focus::WHOLE, Some(catalog));
+    let findings = Findings::of(entries, verdict_of(entries), Reasons::default(), catalog);
+    let mut story = findings.story(&picture, None);
+    let sides = scene.lesson_sides();
+    let Some(played) = sides.get(side) else { return story };
+    story.cause.push(played.reason.to_owned());
+    if played.breaks()
+        && let Some(fixed) = sides.iter().find(|other| !other.breaks())
+    {
+        story.fix.push(format!("{}. {}", fixed.label, fixed.reason));
+    }
+    story
 }
 
 /// The sentence above a timeline that has not been played.

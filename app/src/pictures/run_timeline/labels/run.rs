@@ -3,9 +3,12 @@
 use std::collections::BTreeSet;
 
 use model::journal::event::{Effect, Entry, Event, Fields, Header, Message, RowRef, Value};
+use model::journal::verdict::{Judgement, Ruling, Verdict};
 use model::spec::names::{
     ACCOUNTS, CANCELLED, DECLINED, PREVIOUS_STATE, REPEAT_SEPARATOR, STAMP, TAKEN, VIEW,
 };
+
+use crate::pictures::run_timeline::{entry_at, verdict_of};
 
 /// The conditions with which the lab's own statements check a counter's version, the view's version, and a fence.
 const VERSION_CHECK: &str = "and version = ";
@@ -14,10 +17,23 @@ const FENCE_CHECK: &str = "and fence ";
 /// The condition with which the lab's own statement compares timestamps.
 const STAMP_CHECK: &str = "stamp_us < ";
 
+/// The values of a run with more rows than this are not drawn one by one, and its rows have no letters.
+pub(crate) const ROWS_MAX: usize = 3;
+/// The most entries before or after an entry that are read for its label, so that the work does not grow with the journal.
+pub(crate) const LOOKAROUND_MAX: usize = 2_000;
+
 /// A journal, with the facts that hold for all of it.
+#[derive(Clone)]
 pub(crate) struct Run<'a> {
     pub entries: &'a [Entry],
+    /// The entries from which the facts are read: all of them, or an excerpt and the beginning of its run.
+    sample: Vec<&'a Entry>,
     pub header: &'a Header,
+    pub verdict: Option<&'a Verdict>,
+    /// The entries at which an outage begins or ends.
+    pub outages: Vec<&'a Entry>,
+    /// Whether only a part of the run is drawn.
+    pub is_excerpt: bool,
     /// The counter rows that the run is about.
     pub rows: Vec<&'a RowRef>,
     /// Whether every transfer is from one of a customer's two accounts. `rows` then has only these.
@@ -26,6 +42,7 @@ pub(crate) struct Run<'a> {
     pub checks_versions: bool,
     /// Whether timestamps take the place of versions.
     checks_stamps: bool,
+    checks_fences: bool,
     /// Whether the run is about one order or payment.
     pub has_one_key: bool,
 }
@@ -34,9 +51,36 @@ impl<'a> Run<'a> {
     /// Returns `None` for a journal without a header.
     pub fn of(entries: &'a [Entry]) -> Option<Self> {
         let Event::Header(header) = &entries.first()?.event else { return None };
+        Some(Self::of_sample(header, entries, entries.iter().collect()))
+    }
+
+    /// The same strategy's facts, for the first entries of another run.
+    pub fn applied_to(&self, entries: &'a [Entry]) -> Self {
+        Self {
+            entries,
+            sample: entries.iter().collect(),
+            verdict: verdict_of(entries),
+            outages: entries.iter().filter(|entry| is_outage(entry)).collect(),
+            ..self.clone()
+        }
+    }
+
+    /// The run with the facts of these entries too, which may lie beyond its sample.
+    pub fn narrowed_to(&self, seqs: &[u64]) -> Self {
+        let chosen = seqs.iter().filter_map(|seq| self.entry(*seq));
+        let sample = chosen.chain(self.sample.iter().copied()).collect();
+        Self {
+            verdict: self.verdict,
+            outages: self.outages.clone(),
+            is_excerpt: true,
+            ..Self::of_sample(self.header, self.entries, sample)
+        }
+    }
+
+    fn of_sample(header: &'a Header, entries: &'a [Entry], sample: Vec<&'a Entry>) -> Self {
         let (mut touched, mut sources, mut joint, mut keys) =
             (BTreeSet::new(), Vec::new(), Vec::new(), BTreeSet::new());
-        for entry in entries {
+        for &entry in &sample {
             match &entry.event {
                 Event::Setup { rows } => {
                     let owned = rows.iter().filter(|it| it.row.table == ACCOUNTS && it.unit_of.is_some());
@@ -56,15 +100,51 @@ impl<'a> Run<'a> {
             let reads_view = matches!(&entry.event, Event::Looked { row, .. } if row.table == VIEW);
             reads_view || has_sql(entry, VERSION_CHECK) || has_sql(entry, VIEW_CHECK)
         };
-        Some(Self {
+        Self {
             entries,
             header,
+            verdict: verdict_of(entries),
+            outages: sample.iter().copied().filter(|entry| is_outage(entry)).collect(),
+            is_excerpt: false,
             rows: if has_joint_accounts { joint } else { touched.into_iter().collect() },
             has_joint_accounts,
-            checks_versions: entries.iter().any(compares),
-            checks_stamps: entries.iter().any(|entry| has_sql(entry, STAMP_CHECK)),
+            checks_versions: sample.iter().copied().any(compares),
+            checks_stamps: sample.iter().any(|entry| has_sql(entry, STAMP_CHECK)),
+            checks_fences: sample.iter().any(|entry| has_sql(entry, FENCE_CHECK)),
             has_one_key: keys.len() <= 1,
-        })
+            sample,
+        }
+    }
+
+    /// The entry with this sequence number.
+    pub fn entry(&self, seq: u64) -> Option<&'a Entry> {
+        entry_at(self.entries, seq)
+    }
+
+    /// The judgements on the invariants that the run breaks.
+    pub fn broken(&self) -> Vec<&'a Judgement> {
+        let all = self.verdict.into_iter().flat_map(|verdict| &verdict.judgements);
+        all.filter(|judgement| judgement.ruling == Ruling::Broken).collect()
+    }
+
+    /// Whether the reads and writes of a counter row are drawn.
+    pub fn is_about(&self, row: &RowRef) -> bool {
+        !self.has_joint_accounts || self.rows.contains(&row)
+    }
+
+    pub fn has_leases(&self) -> bool {
+        self.sample.iter().any(|entry| matches!(entry.event, Event::LeaseGranted { .. }))
+    }
+
+    /// The run time of the latest entry of an actor.
+    pub fn latest_step_us(&self) -> u64 {
+        let mut latest = self.entries.iter().rev().take(LOOKAROUND_MAX);
+        latest.find(|entry| entry.actor.is_some()).map_or(0, |entry| entry.at_us)
+    }
+
+    /// Whether a pause has an entry for its beginning, as in a live run.
+    pub fn was_announced(&self, pause: &Entry) -> bool {
+        self.before(pause).next().is_some_and(|last| matches!(last.event, Event::PauseBegan { .. }))
     }
 
     /// Whether events add to the view instead of replacing it.
@@ -74,16 +154,26 @@ impl<'a> Run<'a> {
 
     /// The rows of a table that the run writes.
     pub fn stored_rows(&self, table: &str) -> Vec<&'a RowRef> {
-        let rows = self.entries.iter().filter_map(|entry| match &entry.event {
+        let rows = self.sample.iter().copied().filter_map(|entry| match &entry.event {
             Event::Stored { row, .. } if row.table == table => Some(row),
             _ => None,
         });
         BTreeSet::from_iter(rows).into_iter().collect()
     }
 
-    /// All entries before this one, the latest first.
+    /// The entries before this one, the latest first.
     fn earlier(&self, entry: &Entry) -> impl Iterator<Item = &'a Entry> + use<'a> {
-        self.entries[..self.entries.partition_point(|other| other.seq < entry.seq)].iter().rev()
+        self.entries[..self.entries.partition_point(|other| other.seq < entry.seq)]
+            .iter()
+            .rev()
+            .take(LOOKAROUND_MAX)
+    }
+
+    /// The entries after this one.
+    pub fn later(&self, entry: &Entry) -> impl Iterator<Item = &'a Entry> + use<'a> {
+        self.entries[self.entries.partition_point(|other| other.seq <= entry.seq)..]
+            .iter()
+            .take(LOOKAROUND_MAX)
     }
 
     /// The earlier entries of the same actor, the latest first.
@@ -94,7 +184,7 @@ impl<'a> Run<'a> {
 
     /// Whether a transaction begins with SQLite's write lock, in a run in which another actor could want it.
     pub fn takes_write_lock(&self, entry: &Entry) -> bool {
-        let has_waits = || self.entries.iter().any(|other| matches!(other.event, Event::Blocked { .. }));
+        let has_waits = || self.sample.iter().any(|other| matches!(other.event, Event::Blocked { .. }));
         matches!(&entry.event, Event::TransactionBegan { mode } if mode == "immediate") && has_waits()
     }
 
@@ -156,15 +246,17 @@ impl<'a> Run<'a> {
 
     /// The token that a write presents to the row's fence.
     pub fn fencing_token(&self, write: &Entry) -> Option<i64> {
-        let token = self.before(write).find_map(|entry| match entry.event {
+        if !has_sql(write, FENCE_CHECK) {
+            return None;
+        }
+        self.before(write).find_map(|entry| match entry.event {
             Event::LeaseGranted { token, .. } => Some(token),
             _ => None,
-        });
-        token.filter(|_| has_sql(write, FENCE_CHECK))
+        })
     }
 
-    pub(super) fn has_fences(&self) -> bool {
-        self.entries.iter().any(|entry| has_sql(entry, FENCE_CHECK))
+    pub fn has_fences(&self) -> bool {
+        self.checks_fences
     }
 
     /// The version that a write requires.
@@ -176,14 +268,20 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// A letter for a counter row, if the run has several.
-    pub(super) fn row_name(&self, row: &RowRef) -> Option<char> {
-        letter(self.rows.iter().position(|other| *other == row).filter(|_| self.rows.len() > 1)?)
+    /// The name of a counter row, if the run has several: the letter of its level, or its key if it has no level.
+    pub(super) fn row_name(&self, row: &RowRef) -> Option<String> {
+        if self.rows.len() <= 1 {
+            return None;
+        }
+        if self.is_excerpt || self.rows.len() > ROWS_MAX {
+            return Some(row.key.to_string());
+        }
+        letter(self.rows.iter().position(|other| *other == row)?).map(String::from)
     }
 
     /// A letter for an idempotency key, in the order of first use.
     pub(super) fn key_name(&self, key: &str) -> Option<char> {
-        let keys = self.entries.iter().filter_map(|entry| match &entry.event {
+        let keys = self.sample.iter().filter_map(|entry| match &entry.event {
             Event::Called { request, .. } => request.key.as_deref(),
             _ => None,
         });
@@ -205,7 +303,7 @@ impl<'a> Run<'a> {
 
     /// As much of a message as tells it from the others: `paid, v2`, `#2`, or nothing.
     pub(super) fn message_name(&self, id: &str) -> String {
-        let mut messages = self.entries.iter().filter_map(published);
+        let mut messages = self.sample.iter().filter_map(|entry| published(entry).or(delivered(entry)));
         let has_sequences =
             self.header.spec.scenario == "order-status" || messages.clone().any(|it| it.version > 1);
         let status = id.split_once('.').filter(|_| has_sequences).map(|(_, status)| status);
@@ -230,6 +328,11 @@ impl<'a> Run<'a> {
 /// The order or payment in an id such as `order-1~2.placed`.
 fn subject(id: &str) -> &str {
     id.split('.').next().and_then(|key| key.split(REPEAT_SEPARATOR).next()).unwrap_or(id)
+}
+
+/// Whether an outage begins or ends with this entry.
+pub(crate) fn is_outage(entry: &Entry) -> bool {
+    matches!(entry.event, Event::OutageBegan(_) | Event::OutageEnded(_))
 }
 
 fn letter(index: usize) -> Option<char> {

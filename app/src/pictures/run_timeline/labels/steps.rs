@@ -1,8 +1,10 @@
 //! Labels the entries of a journal for the timeline.
 
 use model::journal::event::{
-    Basis, Effect, Entry, Event, Fields, IN_PROGRESS, OperationKind, Outcome, Refusal, RowRef,
+    Basis, Effect, Entry, Event, Fields, IN_PROGRESS, InFlightAction, OperationKind, OutageMode, Outcome,
+    Refusal, RowRef,
 };
+use model::journal::manual::InFlightActionKind;
 use model::spec::names::{
     BUFFER, CANCELLED, CONFIRMED, DECLINED, INBOX, LEDGER, ORDERS, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS,
     SAGAS, SHIPMENTS, SOURCE, STAMP, STOCK, TAKEN, VIEW,
@@ -249,11 +251,17 @@ fn of_fault(run: &Run<'_>, entry: &Entry) -> Option<Label> {
             "publish" => Label::new("crashes", "before send"),
             step => Label::new("crashes", format!("before {step}")),
         },
+        Event::Vanished => Label::new("machine", "goes down"),
+        Event::InFlight(action) => in_flight(run, action),
+        Event::Paused { .. } if run.was_announced(entry) => Label::new("resumes", ""),
         Event::Paused { .. } if outlasts_lease(run, entry) => Label::new("pauses", "past its lease"),
-        Event::Paused { for_us } => Label::new("pauses", format!("for {} ms", for_us / 1_000)),
+        Event::Paused { for_us } | Event::PauseBegan { for_us } => {
+            Label::new("pauses", format!("for {} ms", for_us / 1_000))
+        }
         Event::Restarted => {
-            let last = run.entries.iter().rfind(|other| other.actor == entry.actor);
-            Label::new("restarts", if last == Some(entry) { "and does nothing" } else { "" })
+            let knows_the_rest = run.verdict.is_some() && !run.is_excerpt;
+            let is_last = knows_the_rest && run.later(entry).all(|other| other.actor != entry.actor);
+            Label::new("restarts", if is_last { "and does nothing" } else { "" })
         }
         Event::AckLost { .. } => Label::new("ack lost", ""),
         Event::ConfirmLost { .. } => Label::new("confirm", "lost"),
@@ -261,10 +269,29 @@ fn of_fault(run: &Run<'_>, entry: &Entry) -> Option<Label> {
         Event::NoAnswer(_) => Label::new("no", "reply"),
         Event::Unreachable { port } => Label::new("cannot reach", port),
         Event::CutOff(_) => Label::new("connection", "lost"),
+        Event::OutageBegan(outage) if outage.manner == OutageMode::Stall && outage.port.node().is_none() => {
+            Label::new("stalls", "")
+        }
         Event::OutageBegan(_) => Label::new("cut off", ""),
         Event::OutageEnded(_) => Label::new("is back", ""),
         _ => return None,
     })
+}
+
+/// What the network does to a message.
+fn in_flight(run: &Run<'_>, action: &InFlightAction) -> Label {
+    let name = run.message_name(&action.message);
+    let name = if name.is_empty() { "the message".to_owned() } else { name };
+    let verb = match action.act {
+        InFlightActionKind::Hold => "delays",
+        InFlightActionKind::Release => "releases",
+        InFlightActionKind::Put => "reorders",
+        InFlightActionKind::Double => "duplicates",
+        InFlightActionKind::Drop => "drops",
+        InFlightActionKind::LoseAck => "will drop ack of",
+        InFlightActionKind::Redrive => "redrives",
+    };
+    Label::new(verb, name)
 }
 
 /// Names a delay that is long enough to matter, to the nearest 10 ms.
