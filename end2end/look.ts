@@ -66,6 +66,7 @@ for (const width of WIDTHS) {
         await lab.ends(60_000);
         await lab.at('next-trouble').click();
         await save(lab, 'workbench-broken', width, colorScheme);
+        await lab.at('section-save').click();
         await lab.at('run-link').click();
         await lab.page.waitForURL(/\/runs\//);
         await lab.isAwake();

@@ -55,7 +55,8 @@ test('a finished run tells its verdict and its entries to those who cannot see i
   await lab.breaks();
   await expect(lab.at('verdict')).toHaveAttribute('aria-live', 'polite');
   await lab.at('section-steps').click();
-  await expect(lab.at('stage')).toHaveAccessibleName(/2 actors.*1 row.*2 reads, 2 writes/);
+  await expect(lab.at('stage').getByRole('radio', { name: 'buyer-2: writes 0 (cause)' })).toHaveCount(1);
+  await expect(lab.at('connection')).toHaveText(/^Broken: No lost update/);
   await expect(lab.at('stage-log')).toContainText(WORDING.notAllHold);
   await expect(lab.at('stage-log')).toHaveAttribute('role', 'log');
 });
@@ -71,17 +72,6 @@ test('what is read out is the entry that is shown, backwards and in a proof, too
   await lab.page.keyboard.press('ArrowLeft');
   await lab.page.keyboard.press('ArrowLeft');
   await expect(lab.at('spoken')).toContainText('Entry 12:');
-});
-
-test('the button that cuts the broker keeps the focus, and lifts the outage', async ({ lab }) => {
-  await lab.open('/labs/outbox?strategy=outbox-polling&orders=3&schedule=live&pace=brisk');
-  await expect(lab.page.locator('#poison')).toHaveValue('0');
-  await lab.at('run').click();
-  await lab.at('cut-broker').press('Enter');
-  await expect(lab.at('lift-broker')).toBeFocused();
-  await lab.page.keyboard.press('Enter');
-  await expect(lab.at('cut-broker')).toBeFocused();
-  await lab.ends();
 });
 
 async function violations(lab: Lab): Promise<string[]> {

@@ -101,6 +101,12 @@ export class Api {
     return this.run(id);
   }
 
+  /** Acts on a run in progress, such as `{ kind: 'crash', actor: 'relay' }`. */
+  async move(id: string, deed: Record<string, unknown>): Promise<void> {
+    const answer = await this.request.post(`${this.server}/api/v1/runs/${id}/hand`, { data: { move_id: crypto.randomUUID(), ...deed } });
+    expect(answer.status(), await answer.text()).toBe(200);
+  }
+
   private async get(path: string) {
     const answer = await this.request.get(`${this.server}/api/v1/${path}`);
     expect(answer.status(), `GET ${path}: ${await answer.text()}`).toBe(200);

@@ -149,7 +149,7 @@ test('after the last move the keyboard is at the outcome', async ({ lab }) => {
   await lab.at('choose-buyer-2').press('Enter');
   await lab.ends();
   await expect(lab.page.locator('#outcome')).toBeFocused();
-  await expect(lab.page.locator('.diagram-caption')).toContainText(WORDING.blindWrite);
+  await expect(lab.at('current-step')).toContainText(WORDING.blindWrite);
 });
 
 test('the keyboard keeps its place where moves are quicker than frames', async ({ lab }) => {
@@ -269,7 +269,7 @@ test('a deadlock stays on the screen until the next move', async ({ lab }) => {
   const choices = ['begin#1', 'read#1', 'read#2'].flatMap((step) => [`teller-1/${step}`, `teller-2/${step}`]).join();
   await lab.open(workbench({ scenario: 'transfer', strategy: 'locks-request-order', 'engine.store': 'postgres', schedule: 'by-hand', choices }));
   await lab.at('run').click();
-  await expect(lab.page.locator('.diagram-caption')).toContainText(WORDING.refusedTeller);
+  await expect(lab.at('current-step')).toContainText(WORDING.refusedTeller);
   await expect(lab.at('hand').getByTestId('wait-teller-1-teller-2')).toBeVisible();
   await lab.at('choose-teller-2').click();
   await expect(lab.at('wait-teller-1-teller-2')).toHaveCount(0);

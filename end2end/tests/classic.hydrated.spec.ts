@@ -47,7 +47,7 @@ test('"show me" lights the proof piece by piece, in order, each with its sentenc
   const { evidence } = run.verdict!.judgements.find(({ invariant }) => invariant === 'no-oversell')!;
   await lab.at('show-me-no-oversell').click();
   const lit = lab.at('entries').locator('.is-lit');
-  const caption = lab.page.locator('.diagram-caption');
+  const caption = lab.at('current-step');
   for (const [place, { seq, sentence }] of evidence!.entries()) {
     await expect(caption).toHaveText(proofCaption(WORDING.oversold, place + 1, evidence!.length, seq, sentence));
     await expect(lit).toHaveCount(place + 1);
@@ -58,7 +58,7 @@ test('"show me" lights the proof piece by piece, in order, each with its sentenc
 test('whoever is shown the proof may stop it, and go one piece back and on', async ({ lab }) => {
   const run = await lab.breaks();
   const { evidence } = run.verdict!.judgements.find(({ invariant }) => invariant === 'no-lost-update')!;
-  const caption = lab.page.locator('.diagram-caption');
+  const caption = lab.at('current-step');
   const says = (place: number) =>
     expect(caption).toHaveText(proofCaption(WORDING.lostUpdate, place, evidence!.length, evidence![place - 1]!.seq, evidence![place - 1]!.sentence));
   await lab.at('show-me-no-lost-update').click();

@@ -40,7 +40,7 @@ test('a seeded run with row locks shows who waits for whom', async ({ lab }) => 
   await expect(lab.at('entries').locator('[data-event="blocked"]').first()).toContainText(
     /buyer-\d.*sku-001.*buyer-\d/,
   );
-  await expect(lab.at('stage-summary')).toContainText(/\d observed waits?/);
+  await expect(lab.chips.and(lab.page.locator('[data-look="wait"]')).first()).toBeVisible();
   await expect(lab.at('verdict')).toContainText(WORDING.allHold);
 });
 
@@ -98,13 +98,3 @@ test('a run of more entries than the list holds is paged, and its end is shown f
   await expect(lab.at(`entry-${run.entries}`)).toHaveCount(0);
   await expect(lab.rows).toHaveCount(100);
 });
-
-for (const [store, own, other] of [['sqlite', 'SQLite', 'PostgreSQL'], ['postgres', 'PostgreSQL', 'SQLite']] as const) {
-  test(`the legend of a lock names the database that ran (${store})`, async ({ lab, page }) => {
-    await lab.open(workbench({ strategy: 'transaction-only', 'engine.store': store, buyers: 2, quantity: 2, schedule: 'seeded' }));
-    await lab.run();
-    const legend = page.locator('ul.legend');
-    await expect(legend.getByText('held until the transaction ends')).toContainText(own);
-    await expect(legend).not.toContainText(other);
-  });
-}

@@ -85,7 +85,7 @@ test('a run that others watch is the same for them, from wherever they come in',
   await lab.at('run').click();
   await expect(lab.at('entry-4')).toBeVisible();
   const other = await context.newPage();
-  await other.goto(`/runs/${lab.runId()}`);
+  await other.goto(withAllOpen(`/runs/${lab.runId()}`));
   const run = await lab.ends();
   await expect(other.locator('[data-run-state]')).toHaveAttribute('data-run-state', 'finished');
   const rows = other.getByTestId('entries').locator('[data-testid^="entry-"]');

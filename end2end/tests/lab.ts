@@ -23,7 +23,7 @@ export function workbench(query: Record<string, string | number> = {}): string {
   return `/labs/concurrency?${all.map(([key, value]) => `${key}=${encodeURIComponent(value)}`).join('&')}`;
 }
 
-/** A lab's address, with every tab and every group of settings open. */
+/** The address of a lab or a run, with every tab and every group of settings open. */
 export function withAllOpen(address: string): string {
   if (address.includes('detail=all')) return address;
   return address.replace(/#|$/, (end) => `${address.includes('?') ? '&' : '?'}detail=all${end}`);
@@ -45,7 +45,7 @@ export class Lab {
 
   /** Opens a page of ours and waits until its scripts run. */
   async open(path: string): Promise<void> {
-    const opensAll = this.detail === 'all' && path.includes('/labs/');
+    const opensAll = this.detail === 'all' && /\/(labs|runs)\//.test(path);
     await this.page.goto(opensAll ? withAllOpen(path) : path);
     await this.isAwake();
   }
@@ -106,6 +106,19 @@ export class Lab {
     await expect(this.judgement(invariant)).toHaveAttribute('data-ruling', ruling);
   }
 
+  /** The chips of the run's timeline. */
+  get chips(): Locator {
+    return this.at('stage').getByTestId('timeline-step');
+  }
+
+  /** Presses Run, and answers with the run's id once its first entries are drawn. */
+  async starts(): Promise<string> {
+    await this.at('run').click();
+    await expect(this.chips.first()).toBeVisible();
+    await expect.poll(() => this.idInAddress()).not.toBeNull();
+    return this.runId();
+  }
+
   /** The rows of the list of entries. */
   get rows(): Locator {
     return this.at('entries').locator('[data-testid^="entry-"]');
@@ -136,7 +149,7 @@ export const test = base.extend<Fixtures, { server: Server }>({
     { scope: 'worker' },
   ],
   baseURL: async ({ server }, use) => use(server.url),
-  // With 'all', `lab.open` opens every tab and group of a lab.
+  // With 'all', `lab.open` opens every tab and group of a lab or a run's page.
   detail: ['default', { option: true }],
   api: async ({ request }, use) => use(new Api(request)),
   lab: async ({ page, api, server, javaScriptEnabled, detail }, use) => {

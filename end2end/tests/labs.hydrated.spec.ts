@@ -30,7 +30,7 @@ for (const { name, breaks } of LABS) {
       expect(ruling, invariant).toBe('holds');
       await lab.rules(invariant, 'holds');
     }
-    await expect(lab.page.locator('.diagram-caption')).toHaveText(/^Entry \d+: /);
+    await expect(lab.at('current-step')).toHaveText(/^Entry \d+: /);
   });
 
   test(`${name}: axe finds nothing on the workbench after a broken run`, async ({ lab }) => {

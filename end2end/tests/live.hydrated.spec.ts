@@ -10,7 +10,7 @@ const SLOW = workbench({ strategy: 'unprotected', schedule: 'seeded', pace: 'wat
 test('each entry is told as it comes, and the bar pauses the run itself and lets it go on', async ({ lab }) => {
   await lab.open(SLOW);
   await lab.at('run').click();
-  await expect(lab.page.locator('.diagram-caption')).toHaveText(WORDING.firstRequest);
+  await expect(lab.at('current-step')).toHaveText(WORDING.firstRequest);
   await expect(lab.page.locator('#stage-title')).toHaveText('Unprotected');
   await expect(lab.at('play-pause')).toHaveAccessibleName('Pause');
   await lab.at('play-pause').click();
@@ -22,8 +22,8 @@ test('each entry is told as it comes, and the bar pauses the run itself and lets
   await expect(lab.at('pace-watch')).toHaveAttribute('aria-pressed', 'true');
   await lab.at('pace-instant').click();
   await lab.ends();
-  await expect(lab.page.locator('.diagram-hint')).toHaveText(
-    'This is the decisive step of the run. Select a mark to see that step and its SQL.',
+  await expect(lab.page.locator('.caption-hint')).toHaveText(
+    'This is the decisive step of the run. Select a step to see its SQL.',
   );
 });
 
@@ -89,34 +89,20 @@ test('an address from elsewhere starts nothing', async ({ lab }) => {
   await expect(lab.state).toHaveAttribute('data-run-state', 'idle');
 });
 
-test('a hand lets the relay of a live run crash, and nothing is lost', async ({ lab }) => {
+test('a live run shows a crash that the API injects, and nothing is lost', async ({ lab }) => {
   await lab.open('/labs/outbox?strategy=outbox-polling&orders=4&schedule=live&pace=brisk');
-  await lab.at('run').click();
-  await lab.at('crash-relay').click();
+  await lab.api.move(await lab.starts(), { kind: 'crash', actor: 'relay' });
   const run = await lab.ends();
   const crashed = (await lab.api.journal(run.id)).filter(({ event }) => event.type === 'crashed');
   expect(crashed.map(({ actor }) => actor)).toEqual(['relay']);
+  await expect(lab.at('entries').locator('[data-event="crashed"]')).toContainText('relay');
   await expect(lab.at('verdict')).toContainText(WORDING.allHold);
 });
 
-test('whoever is to crash in a paused run says so until it has', async ({ lab }) => {
-  await lab.open('/labs/concurrency?strategy=optimistic&buyers=3&purchases=20&quantity=100&schedule=live&pace=watch');
-  await lab.at('run').click();
-  await expect(lab.at('crash-buyer-3')).toBeVisible();
-  await lab.at('play-pause').click();
-  await expect(lab.at('connection')).toContainText('Paused');
-  await lab.at('crash-buyer-3').click();
-  await expect(lab.at('crash-buyer-3')).toHaveText(WORDING.willCrash);
-  await lab.at('play-pause').click();
-  await expect(lab.at('crash-buyer-3')).toHaveText(WORDING.crashBuyer);
-  await lab.at('stop').click();
-});
-
 for (const way of ['same-moves', 'take-over', 'compare']) {
-  test(`a crash by hand comes again after ${way}`, async ({ lab }) => {
+  test(`an injected crash comes again after ${way}`, async ({ lab }) => {
     await lab.open('/labs/duplicates?strategy=none&payments=5&schedule=live&pace=brisk');
-    await lab.at('run').click();
-    await lab.at('crash-consumer-1').click();
+    await lab.api.move(await lab.starts(), { kind: 'crash', actor: 'consumer-1' });
     const run = await lab.ends();
     const crash = (await lab.api.journal(run.id)).find(({ event }) => event.type === 'crashed');
     await lab.at(way).click();
@@ -126,22 +112,16 @@ for (const way of ['same-moves', 'take-over', 'compare']) {
 
 test('a presentation has a way to stop a run', async ({ lab }) => {
   await lab.open('/labs/outbox?strategy=outbox-polling&orders=20&schedule=live&pace=watch&present=1');
-  await lab.at('run').click();
-  await expect(lab.at('outages')).toBeVisible();
+  await lab.starts();
   await lab.page.getByRole('button', { name: 'Stop' }).click();
   await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
 });
 
-test('a slider sets the load of the relay while the run goes on, by keyboard, too', async ({ lab }) => {
+test('the metrics of a live run say that its load was reduced', async ({ lab }) => {
   await lab.open('/labs/outbox?strategy=outbox-polling&orders=6&schedule=live&pace=brisk');
-  await lab.at('run').click();
-  await lab.at('load-relay').fill('50');
-  await lab.at('load-relay').press('ArrowRight');
-  await lab.at('load-relay').press('ArrowRight');
-  await expect(lab.at('outages')).toContainText('70 %');
-  const run = await lab.ends();
-  const set = (await lab.api.journal(run.id)).filter(({ event }) => event.type === 'load-set');
-  expect(set.at(-1)?.event).toMatchObject({ actors: 'relay', percent: 70 });
+  await lab.api.move(await lab.starts(), { kind: 'load', actors: 'relay', percent: 70 });
+  await lab.ends();
+  await expect(lab.at('entries').locator('[data-event="load-set"]')).toContainText('relay is set to 70 %');
   await expect(lab.at('price-slowed')).toBeVisible();
   await expect(lab.at('verdict')).toContainText(WORDING.allHold);
 });
@@ -149,15 +129,14 @@ test('a slider sets the load of the relay while the run goes on, by keyboard, to
 test('a standstill in a live run is shown while it lasts', async ({ lab }) => {
   await lab.open('/labs/concurrency?strategy=unprotected&buyers=1&pause=buyer-1/write%231&schedule=live&pace=watch');
   await lab.at('run').click();
-  await expect(lab.page.locator('.diagram-caption')).toContainText(WORDING.pauseBegins);
+  await expect(lab.at('current-step')).toContainText(WORDING.pauseBegins);
   await expect(lab.state).toHaveAttribute('data-run-state', 'running');
 });
 
-test('the cure and the comparison meet the outage that a hand made', async ({ lab }) => {
+test('the cure and the comparison meet the outage that the API injected', async ({ lab }) => {
   await lab.open('/labs/outbox?strategy=publish-after-commit&orders=2&schedule=live&pace=watch');
-  await lab.at('run').click();
-  await lab.at('cut-broker').click();
-  await expect(lab.at('lift-broker')).toBeVisible();
+  await lab.api.move(await lab.starts(), { kind: 'inject', port: 'broker', manner: 'cut' });
+  await expect(lab.at('timeline-band')).toHaveAttribute('data-kind', 'outage');
   await lab.at('pace-instant').click();
   await lab.ends(90_000);
   await lab.rules('no-event-lost', 'broken');

@@ -102,7 +102,7 @@ export const PAGES: Stop[] = [
     name: "a run's own page",
     go: async (lab) => {
       const run = await lab.api.finished(CLASSIC);
-      await lab.open(`/runs/${run.id}`);
+      await lab.open(withAllOpen(`/runs/${run.id}`));
       await lab.at('source').locator('summary').click();
     },
   },

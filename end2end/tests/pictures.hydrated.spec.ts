@@ -32,7 +32,7 @@ test('the stage of each classic failure, and the verdict and the story of the fi
   for (const { classic } of (await lab.api.catalog()).scenarios) {
     if (seen.has(classic.lab)) continue;
     const run = await lab.api.finished({ ...classic, pace: 'instant' });
-    await lab.open(`/runs/${run.id}`);
+    await lab.open(`/runs/${run.id}?detail=all`);
     for (const part of seen.size === 0 ? ['stage', 'verdict', 'story'] : ['stage']) {
       await expect.soft(lab.at(part)).toHaveScreenshot(`${classic.lab}-${part}.png`);
     }

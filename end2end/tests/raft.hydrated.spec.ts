@@ -1,4 +1,4 @@
-// Raft in this process: picked in the form, a node cut off before a step and by hand.
+// Raft in this process: picked in the form, a node cut off before a step and through the API.
 import { expect, test, workbench } from './lab.js';
 import { WORDING } from './wording.js';
 
@@ -27,15 +27,13 @@ test('a cut that nobody can make is refused in the form', async ({ lab }) => {
   await expect(lab.page.getByText(WORDING.raftOnly).first()).toBeVisible();
 });
 
-test('a hand cuts a node of a live run off, and links it again', async ({ lab }) => {
+test('a node of a live run is cut off and linked again, and the timeline shows that', async ({ lab }) => {
   const buyers = { buyers: 3, purchases: 50, quantity: 200, think_ms: 1, schedule: 'live' };
   await lab.open(workbench({ strategy: 'distributed-lock-fenced', 'engine.locks': 'raft', ...buyers }));
-  await lab.at('run').click();
-  await lab.at('cut-node-2').click();
-  await expect(lab.at('lift-node-2')).toHaveText(WORDING.mendNode);
-  await expect(lab.at('cut-node-3')).toBeVisible();
-  await lab.at('lift-node-2').click();
-  await expect(lab.at('cut-node-2')).toBeVisible();
+  const id = await lab.starts();
+  await lab.api.move(id, { kind: 'inject', port: 'node-2', manner: 'cut' });
+  await expect(lab.at('timeline-band').and(lab.page.locator('[data-kind="outage"]'))).toHaveAttribute('data-actor', 'node-2');
+  await lab.api.move(id, { kind: 'lift', port: 'node-2' });
   const run = await lab.ends(60_000);
   const journal = await lab.api.journal(run.id);
   const outages = journal.filter(({ event }) => event.type.startsWith('outage-')).map(({ event }) => event);

@@ -13,8 +13,8 @@ test('the scrubber and the steps go back and forth, and every panel follows', as
   await lab.shows(entries - 1, entries);
   await lab.at('scrubber').fill('5');
   await lab.shows(5, entries);
-  await expect(lab.at('stage-summary')).toContainText(WORDING.upToEntry5);
-  await expect(lab.at('stage')).toHaveAccessibleName(WORDING.upToEntry5Name);
+  await expect(lab.at('current-step')).toHaveText(/^Entry 5: /);
+  await expect(lab.chips).toHaveText(['reads 1']);
   await lab.at('step-forward').click();
   await lab.shows(6, entries);
   await expect(lab.at('entry-6')).toBeVisible();
@@ -34,24 +34,6 @@ test('play runs from the start to the end by itself, and can be paused', async (
   await lab.at('play-pause').click();
   await lab.shows(entries, entries);
   await expect(lab.at('play-pause')).toHaveAccessibleName('Play');
-});
-
-test('a picture that shows a part of the run says so, and can be dragged along it', async ({ lab }) => {
-  await lab.breaks();
-  const stage = lab.page.locator('#stage');
-  await stage.getByRole('button', { name: 'Zoom in' }).click();
-  await expect(stage).toContainText(WORDING.inView63);
-  const box = (await lab.at('stage').boundingBox())!;
-  const { mouse } = lab.page;
-  const [x, y] = [box.x + box.width / 2, box.y + box.height / 2];
-  await mouse.move(x, y);
-  await mouse.down();
-  await mouse.move(x + 100, y, { steps: 4 });
-  await mouse.up();
-  // Whoever lets go of the picture has picked nothing.
-  await expect(lab.at('entries').locator('[aria-selected="true"]')).toHaveCount(0);
-  await stage.getByRole('button', { name: 'Fit' }).click();
-  await expect(stage).not.toContainText(WORDING.inView);
 });
 
 test('the next conflict or violation is one press away', async ({ lab }) => {
@@ -147,7 +129,7 @@ test('the SQL of what is picked, and before that of what broke, stands at the pi
   const write = writes[0]!;
   const picture = async () => (await lab.at('stage').boundingBox())!;
   const broke = async () => {
-    await expect(lab.page.locator('.diagram-caption')).toHaveText(new RegExp(`^Entry ${writes[1]!.seq}: buyer-2 writes`));
+    await expect(lab.at('current-step')).toHaveText(new RegExp(`^Entry ${writes[1]!.seq}: buyer-2 writes`));
     // Its bookkeeping is for whoever picks it.
     await expect(lab.at('stage-sql')).toContainText(`update stock set quantity = 0 … where sku = 'sku-001'`);
   };
@@ -227,34 +209,28 @@ test("arrow keys walk the list of entries on a run's own page", async ({ lab }) 
   await expect(lab.at('entry-3')).toHaveAttribute('aria-selected', 'true');
 });
 
-test('the map shows the same moment as the lanes: who stands where, and the latest step between them', async ({ lab }) => {
+test('a chip selects its step, and the keys of the page go on working', async ({ lab }) => {
   await lab.breaks();
-  await lab.at('view-1').click();
-  await expect(lab.at('view-1')).toHaveAttribute('aria-pressed', 'true');
-  await expect(lab.at('axis')).toBeHidden();
-  // A press on a box picks the latest entry that it took part in.
-  const box = (await lab.at('stage').boundingBox())!;
-  await lab.page.mouse.click(box.x + 60, box.y + 55);
-  await expect(lab.at('inspector')).toContainText('buyer-1');
-  await lab.at('view-0').click();
-  await expect(lab.at('axis')).toBeVisible();
+  await expect(lab.at('key-sql')).toBeVisible();
+  await lab.chips.filter({ hasText: 'writes 0' }).last().click();
+  await expect(lab.at('current-step')).toHaveText(/^Entry \d+: buyer-2 writes/);
+  await expect(lab.at('stage-sql')).toBeVisible();
+  await expect(lab.at('key-sql')).toHaveCount(0);
+  await lab.page.keyboard.press('Escape');
+  await expect(lab.chips.locator(':checked')).toHaveCount(0);
+  await expect(lab.at('key-sql')).toBeVisible();
 });
 
-test('in a presentation, where the picture is enlarged, a press picks what is under the pointer', async ({ lab }) => {
+test('in a presentation the timeline is enlarged, and a press selects the step under the pointer', async ({ lab }) => {
   await lab.page.setViewportSize({ width: 1920, height: 1080 });
   await lab.breaks();
-  await lab.at('view-1').click();
+  const height = async () => (await lab.chips.first().boundingBox())!.height;
+  const before = await height();
   await lab.at('present').click();
-  const stage = lab.at('stage');
-  const drawn = () => stage.evaluate((canvas) => canvas.getBoundingClientRect().width / canvas.clientWidth);
-  await expect.poll(drawn).toBeGreaterThan(1.2);
-  await expect(async () => {
-    const box = (await stage.boundingBox())!;
-    // Low in the box of the first buyer: taken as it is on the screen, that is the box of the second.
-    await lab.page.mouse.click(box.x + 80, box.y + box.height * 0.45);
-    await expect(lab.page.locator('.diagram-caption')).toContainText(/^Entry \d+: buyer-1/, { timeout: 1000 });
-    await expect(lab.page).toHaveURL(/picked=/, { timeout: 1000 });
-  }).toPass();
+  await expect.poll(height).toBeGreaterThan(1.2 * before);
+  await lab.chips.first().click();
+  await expect(lab.at('current-step')).toContainText(/^Entry \d+: buyer-1/);
+  await expect(lab.page).toHaveURL(/picked=/);
 });
 
 test('of a long run the page holds the first entries, says so, and loads more when asked', async ({ lab }) => {
@@ -269,12 +245,14 @@ test('of a long run the page holds the first entries, says so, and loads more wh
   await expect(lab.at('part')).toHaveCount(0);
 });
 
-test('the key m goes through the views, and a link to any other opens the default one', async ({ lab }) => {
-  await lab.open(`${CLASSIC_ADDRESS}&picture=flow`);
+test('the key m shows and hides the code, and a link to the map opens the timeline', async ({ lab }) => {
+  await lab.open(`${CLASSIC_ADDRESS}&picture=map`);
   await lab.run();
   await expect(lab.page).not.toHaveURL(/picture=/);
-  for (const view of ['Lanes', 'Map', 'Code', 'Lanes']) {
+  await expect(lab.chips.first()).toBeVisible();
+  for (const view of ['Timeline', 'Code', 'Timeline']) {
     await expect(lab.at('view').getByRole('button', { pressed: true })).toHaveText(view);
+    await expect(lab.at('stage-code')).toHaveCount(view === 'Code' ? 1 : 0);
     await lab.page.keyboard.press('m');
   }
 });

@@ -8,6 +8,7 @@ test.describe('a finished run', () => {
     const run = await lab.api.finished(CLASSIC);
     await lab.page.goto(`/runs/${run.id}`);
     await expect(lab.page.locator('[data-run-state]')).toHaveAttribute('data-run-state', 'finished');
+    await expect(lab.at('outcome-title')).toHaveText(/^Broken: No lost update/);
     for (const { invariant, ruling, expected, found, evidence = [] } of run.verdict!.judgements) {
       const judgement = lab.judgement(invariant);
       await expect(judgement).toHaveAttribute('data-ruling', ruling);
@@ -34,7 +35,7 @@ test.describe('a finished run', () => {
     for (const { seq, event } of journal) {
       await expect(lab.at(`entry-${seq}`)).toHaveAttribute('data-event', event.type);
     }
-    await expect(lab.page.getByRole('img', { name: /2 actors.*2 writes/ }).locator('visible=true').first()).toBeVisible();
+    await expect(lab.chips).toContainText(['reads 1', 'reads 1', 'writes 0', 'writes 0']);
   });
 
   test('says what was asked, and opens the workbench with it', async ({ lab }) => {

@@ -10,7 +10,7 @@ const WORDS_MAX = 400;
 
 type Counts = { wordsInView: number; controlsInView: number; words: number; controls: number };
 
-/** Counts the visible words and controls of the whole document, with its header. A diagram's labels are not counted. */
+/** Counts the visible words and controls of the whole document, with its header. A timeline's labels are not counted. */
 function count(page: Page): Promise<Counts> {
   return page.evaluate(() => {
     const isShown = (element: Element): boolean => {
@@ -70,10 +70,10 @@ async function breakIt(lab: Lab, name: string): Promise<void> {
 }
 
 for (const name of LABS) {
-  test(`after Break it, ${name} shows the result, the diagram, the SQL and a fix that works`, async ({ lab }) => {
+  test(`after Break it, ${name} shows the result, the timeline, the SQL and a fix that works`, async ({ lab }) => {
     await breakIt(lab, name);
-    for (const part of ['headline', 'run-timeline', 'key-sql', 'try-next']) await expect(lab.at(part), part).toBeInViewport();
-    await expect(lab.at('stage')).toBeHidden();
+    for (const part of ['outcome-title', 'headline', 'run-timeline', 'key-sql', 'share', 'try-next']) await expect(lab.at(part), part).toBeInViewport();
+    await expect(lab.at('outcome-title')).toHaveText(/^Broken: /);
     await expect(lab.at('key-sql')).toContainText(/select|insert|update/);
     await expect(lab.at('try-next')).toContainText('Apply the fix');
     await expect(lab.at('earlier-run')).toHaveCount(0);
@@ -92,37 +92,29 @@ for (const name of LABS) {
   });
 }
 
-test('a small run has one picture: the timeline, or the lanes where single entries matter', async ({ lab, page }) => {
-  const shows = async (picture: string, other: string): Promise<void> => {
-    await expect(lab.at(picture)).toBeVisible();
-    await expect(lab.at(other)).toBeHidden();
-  };
-  await page.setViewportSize({ width: 1366, height: 650 });
+test('the timeline stays while the steps are open, and Causes and effects opens them', async ({ lab }) => {
   await lab.open('/labs/duplicates?pace=instant');
   await lab.run();
-  await expect(lab.at('run-timeline').locator('.timeline-across')).toBeInViewport();
-  await shows('run-timeline', 'stage');
-  await lab.at('section-steps').click();
-  await shows('stage', 'run-timeline');
-  await lab.at('entry-3').click();
-  await lab.at('section-steps').click();
-  await shows('stage', 'run-timeline');
-  await page.keyboard.press('Escape');
-  await shows('run-timeline', 'stage');
+  await lab.chips.first().click();
+  await expect(lab.at('inspector')).toBeHidden();
+  await lab.page.getByRole('button', { name: 'Causes and effects' }).click();
+  await expect(lab.at('inspector')).toBeInViewport();
+  await expect(lab.at('run-timeline')).toHaveCount(1);
+  await expect(lab.at('run-timeline')).toBeVisible();
 });
 
 test('the headline counts the buyers who gave up, although every invariant holds', async ({ lab }) => {
   await lab.open(`${CLASSIC_ADDRESS.replace('unprotected', 'optimistic')}&retry.attempts_max=1`);
   await lab.run();
   await expect(lab.page.locator('#outcome')).toHaveAttribute('data-ruling', 'holds');
-  await expect(lab.at('connection')).toContainText('1 of 2 buyers gave up');
+  await expect(lab.at('outcome-values')).toContainText('1 of 2 buyers gave up');
 });
 
-test('every section is one click away, and the inspector opens beside the diagram', async ({ lab }) => {
+test('every section is one click away, and the inspector opens beside the entries', async ({ lab }) => {
   await breakIt(lab, 'concurrency');
   const sections = {
     explanation: 'story', checks: 'verdict', metrics: 'price', tables: 'tables', 'crash-points': 'try-crashes',
-    interleavings: 'try-orders', strategy: 'promises', steps: 'entries',
+    interleavings: 'try-orders', strategy: 'promises', save: 'export', steps: 'entries',
   };
   for (const [section, content] of Object.entries(sections)) {
     await expect(lab.at(content), section).toBeHidden();
@@ -131,9 +123,9 @@ test('every section is one click away, and the inspector opens beside the diagra
   }
   await lab.rows.nth(4).click();
   await expect(lab.at('inspector')).toBeVisible();
-  const [stage, inspector] = [(await lab.at('stage').boundingBox())!, (await lab.at('inspector').boundingBox())!];
-  expect(inspector.x).toBeGreaterThan(stage.x + stage.width);
-  expect(inspector.y).toBeLessThan(stage.y);
+  const [entries, inspector] = [(await lab.at('entries').boundingBox())!, (await lab.at('inspector').boundingBox())!];
+  expect(inspector.x).toBeGreaterThan(entries.x + entries.width);
+  expect(inspector.y).toBeLessThan(entries.y);
 
   await lab.at('section-strategy').click();
   const tested = lab.at('promises').locator('.how-tested').first();
@@ -249,19 +241,15 @@ test('a lab without designs tests the crash points of the chosen strategy', asyn
   await expect(lab.at('matrix')).toContainText('consumer-1');
 });
 
-test('the live outbox fills and drains, and the tiles agree with the totals', async ({ lab }) => {
+test('the outbox of a live run fills and drains, and the run ends on its metrics', async ({ lab }) => {
   // The broker is down while most orders are placed.
   await lab.open('/labs/outbox?strategy=outbox-polling&schedule=live&pace=brisk&services=2&orders=6&outage_ms=600&mark_together=1');
   await lab.at('run').click();
-  const backlog = lab.at('live-outbox-value');
-  await expect.poll(async () => Number(await backlog.textContent()), { intervals: [100] }).toBeGreaterThanOrEqual(5);
-  await expect(lab.at('live-outbox')).toBeInViewport();
-  await expect(backlog).toHaveText('0');
+  await expect(lab.at('outbox-summary')).toContainText(/^[56] rows wait/);
   await finish(lab);
+  await expect(lab.at('outbox-summary')).toHaveText('All rows are published: 6 of 6.');
   await lab.rules('outbox-drained', 'holds');
-  for (const metric of ['operations', 'published', 'deliveries']) {
-    await expect(lab.at(`live-${metric}-value`)).toHaveText((await lab.at(`price-${metric}`).textContent())!);
-  }
+  await expect(lab.at('price-operations')).toBeVisible();
 });
 
 test('axe finds nothing in a lab, closed and open, wide and narrow', async ({ lab }) => {
@@ -289,16 +277,16 @@ test('Share and Step manually stand beside the result, and Crash points in the r
   await page.setViewportSize({ width: 1366, height: 650 });
   await lab.open('/labs/outbox');
   await lab.another(() => lab.at('break-it').click());
-  for (const button of ['run-link', 'take-over']) await expect(lab.at(button), button).toBeInViewport({ ratio: 1 });
+  for (const button of ['share', 'take-over']) await expect(lab.at(button), button).toBeInViewport({ ratio: 1 });
   await page.reload();
   await lab.isAwake();
-  for (const button of ['run-link', 'take-over']) await expect(lab.at(button), button).toBeInViewport({ ratio: 1 });
+  for (const button of ['share', 'take-over']) await expect(lab.at(button), button).toBeInViewport({ ratio: 1 });
   const top = async (tab: string): Promise<number> => (await lab.at(`section-${tab}`).boundingBox())!.y;
   await expect.poll(async () => (await top('crash-points')) - (await top('checks'))).toBe(0);
   await lab.at('section-crash-points').click();
   await expect(page.getByRole('button', { name: 'Try every crash point' })).toBeInViewport();
+  await lab.at('section-save').click();
   await lab.at('run-link').click();
   await page.waitForURL(/\/runs\//);
-  expect(await lab.api.run(lab.runId())).toMatchObject({ pinned: true });
   await expect(lab.at('run-timeline')).toBeInViewport({ ratio: 0.9 });
 });

@@ -76,20 +76,18 @@ test('a proof among eight buyers fits a low window', async ({ lab }) => {
   await lab.run();
   await expect(lab.at('headline')).not.toBeEmpty();
   await lab.at('show-first').click();
-  for (const part of [lab.page.locator('.diagram-caption'), lab.at('stage')]) await expect(part).toBeInViewport({ ratio: 1 });
+  for (const part of [lab.at('current-step'), lab.at('stage')]) await expect(part).toBeInViewport({ ratio: 1 });
 });
 
 for (const [width, height] of [[1024, 768], [1100, 800]] as const) {
-  test(`at ${width} px the bar and the tools take a line each, and the outbox's map is in view with its verdict`, async ({ lab }) => {
+  test(`at ${width} px the bar and the tools take a line each, and the outbox's timeline is in view with its verdict`, async ({ lab }) => {
     await lab.page.setViewportSize({ width, height });
     await lab.open('/labs/outbox?strategy=outbox-polling&services=2&schedule=seeded&seed=1&pace=instant');
     await lab.run();
     await expect(lab.at('headline')).not.toBeEmpty();
-    const map = lab.page.getByRole('button', { name: 'Map', exact: true });
-    await map.click();
     const top = async (part: Locator) => Math.round((await part.boundingBox())!.y);
     expect(await top(lab.at('take-over'))).toBe(await top(lab.at('play-pause')));
-    expect(await top(lab.page.locator('.present-button'))).toBeLessThanOrEqual(await top(map));
+    expect(await top(lab.page.locator('.present-button'))).toBe(await top(lab.at('share')));
     for (const part of [lab.at('headline'), lab.at('stage')]) await expect(part).toBeInViewport({ ratio: 1 });
   });
 }
@@ -103,21 +101,21 @@ test('the way of one order leads through both of its tries to the consumer', asy
   await lab.open(`/runs/${run.id}?picked=${seqOf('delivered')}`);
   await expect(lab.at('its-way')).toContainText('order-1');
   await lab.at('its-way').click();
-  const caption = lab.page.locator('.diagram-caption');
+  const caption = lab.at('current-step');
   await expect(caption).toContainText(`Entry ${seqOf('acked')}: consumer-1`);
   const steps = Number(/of (\d+)/.exec((await caption.textContent())!)![1]);
   for (let step = 1; step < steps; step++) await lab.page.keyboard.press('ArrowLeft');
   await expect(caption).toContainText(new RegExp(`order-1\\D+1\\D+${steps}\\D+${seqOf('called')}\\D+customer-1`));
 });
 
-test('a map that is opened during a proof shows the moment of its piece', async ({ lab }) => {
+test('the code that is opened during a proof shows the moment of its piece', async ({ lab }) => {
   await lab.page.emulateMedia({ reducedMotion: 'reduce' });
   const { verdict } = await lab.breaks();
   const evidence = verdict!.judgements[0]!.evidence!;
   await lab.at('show-first').click();
   for (const _ of evidence) await lab.page.keyboard.press('ArrowLeft');
-  await lab.at('view-1').click();
-  await expect(lab.at('stage-summary')).toContainText(`Up to entry ${evidence[0]!.seq}:`);
+  await lab.at('view-3').click();
+  await expect(lab.at('stage-code')).toContainText(`After entry ${evidence[0]!.seq}:`);
   await lab.at('view-0').click();
   await lab.at('step-forward').click();
   await expect(lab.at('scrubber')).toHaveJSProperty('value', String(evidence[1]!.seq));
@@ -136,7 +134,7 @@ test('of an anomaly that the script could not bring about nobody says that the o
   await showsGuarantee(lab, lab.at('story').locator('.pledges'), 'no-lost-write', 'held-this-time');
   await expect(lab.at('story').locator('.pledges')).toContainText(WORDING.otherAnomaly);
   // The table of all anomalies stands above the picture, and Run far below it.
-  await expect(lab.at('connection')).toBeInViewport();
+  await expect(lab.at('outcome-title')).toBeInViewport();
 });
 
 test('the list of entries tells the write that lost an update from a sound one', async ({ lab }) => {
@@ -154,7 +152,7 @@ test('a cure and what breaks it do not lead to each other for ever', async ({ la
   await lab.page.getByRole('button', { name: WORDING.nextSeeItBreak }).first().click();
   await expect(next).toContainText(WORDING.idsExpire);
   await next.click();
-  await expect(lab.page.locator('.connection-row')).toHaveAttribute('data-ruling', 'holds');
+  await expect(lab.page.locator('#outcome')).toHaveAttribute('data-ruling', 'holds');
   await expect(next).toHaveText(WORDING.nextSomethingElse);
 });
 

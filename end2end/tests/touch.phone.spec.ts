@@ -90,13 +90,13 @@ test('the words of the proof and what steps through it are on one screen', async
   await lab.open(CLASSIC_ADDRESS);
   await lab.another(() => lab.at('run').tap());
   await lab.at('show-first').tap();
-  const caption = lab.page.locator('.diagram-caption');
+  const caption = lab.at('current-step');
   await expect(caption).toHaveText(WORDING.proofOnPhone);
   await lab.at('proof-back').tap();
   const before = await caption.textContent();
   await lab.at('proof-on').tap();
   await expect(caption).not.toHaveText(before!);
-  for (const part of [caption, lab.at('proof-play'), lab.at('stage')]) await expect(part).toBeInViewport({ ratio: 1 });
+  for (const part of [caption, lab.at('proof-play'), lab.chips.and(lab.page.locator('[data-highlighted]')).last()]) await expect(part).toBeInViewport({ ratio: 1 });
 });
 
 test('the first scene of the essentials plays on the screen, and its SQL can be read', async ({ lab }) => {
@@ -171,42 +171,24 @@ test('on a low phone no bar covers the proof of the classic failure', async ({ l
   await lab.open(CLASSIC_ADDRESS);
   await lab.another(() => lab.at('run').tap());
   await expect(lab.at('headline')).not.toBeEmpty();
-  const isFree = () =>
-    lab.at('stage').evaluate((stage) => {
-      const { left, bottom } = stage.getBoundingClientRect();
-      return document.elementFromPoint(left + 10, bottom - 10) === stage;
-    });
   await lab.at('show-first').tap();
   await expect(lab.at('proof-on')).toBeInViewport();
-  await expect(lab.at('step-forward')).not.toBeInViewport();
+  const latest = lab.chips.and(lab.page.locator('[data-highlighted]')).last();
+  const isFree = () =>
+    latest.evaluate((chip) => {
+      const { x, y, width, height } = chip.getBoundingClientRect();
+      return chip.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+    });
   await expect.poll(isFree).toBe(true);
 });
 
-test('what breaks a live run is in view together with its picture', async ({ lab }) => {
-  await lab.open('/labs/outbox?strategy=outbox-polling&orders=50&schedule=live&pace=watch&picture=map');
+test('the latest step of a live run stays in view while the run grows', async ({ lab }) => {
+  await lab.open('/labs/outbox?strategy=outbox-polling&orders=50&schedule=live&pace=brisk');
   await lab.at('run').tap();
-  const button = (name: string) => lab.page.getByRole('button', { name, exact: true });
-  await expect(button('Cut the broker')).toBeInViewport({ ratio: 1 });
-  await button('Cut the broker').tap();
-  await expect(button('Heal the broker')).toBeInViewport({ ratio: 1 });
-  await expect(lab.page.locator('.diagram-panel canvas').first()).toBeInViewport();
-  await button('Crash warehouse').focus();
-  await expect(button('Crash warehouse')).toBeInViewport({ ratio: 0.9 });
-  await button('Stop').tap();
-  await expect(button('Heal the broker')).toBeHidden();
-});
-
-test("what breaks a live run is in view on the run's own page, too", async ({ lab }) => {
-  await lab.open('/labs/outbox?strategy=outbox-polling&orders=50&schedule=live&pace=watch');
-  await lab.at('run').tap();
-  await lab.page.waitForURL(/[?&]run=/);
-  const id = new URL(lab.page.url()).searchParams.get('run');
-  await lab.open(`/runs/${id}?picture=map`);
-  const button = (name: string) => lab.page.getByRole('button', { name, exact: true });
-  await expect(button('Cut the broker')).toBeInViewport({ ratio: 1 });
-  await button('Cut the broker').tap();
-  await expect(button('Heal the broker')).toBeInViewport({ ratio: 1 });
-  await expect(lab.page.locator('.diagram-panel canvas').first()).toBeInViewport();
-  await lab.page.request.post(new URL(`/api/v1/runs/${id}/cancel`, lab.page.url()).href, { data: {} });
-  await expect(button('Heal the broker')).toBeHidden();
+  await expect.poll(() => lab.chips.count()).toBeGreaterThan(8);
+  await lab.at('play-pause').tap();
+  await expect(lab.at('connection')).toContainText('Paused');
+  for (const part of [lab.at('play-pause'), lab.chips.last()]) await expect(part).toBeInViewport({ ratio: 0.9 });
+  await lab.at('stop').tap();
+  await expect(lab.state).toHaveAttribute('data-run-state', 'interrupted');
 });

@@ -55,6 +55,11 @@ pub fn PicturePanel(
             request_animation_frame(browser::scroll_to_outcome);
         }
     });
+    effect(move || {
+        if let Some(seq) = replay.lit.with(|lit| lit.last().copied()) {
+            request_animation_frame(move || scroll_to_step(seq));
+        }
+    });
     let is_empty = move || replay.count.get() == 0 && !manual.is_replaced();
     let shows_code = move || replay.view.get() == View::Code && !is_empty();
     let has_run = replay.run.with_untracked(Option::is_some);
@@ -118,6 +123,16 @@ fn timeline(replay: Replay, catalog: CatalogHandle) -> AnyView {
         />
     }
     .into_any()
+}
+
+/// On a phone the timeline is higher than the screen, so the page follows the evidence.
+fn scroll_to_step(seq: u64) {
+    let Ok(Some(step)) = document().query_selector(&format!("#{PANEL} .run-timeline [value='{seq}']")) else {
+        return;
+    };
+    let options = web_sys::ScrollIntoViewOptions::new();
+    options.set_block(web_sys::ScrollLogicalPosition::Nearest);
+    step.scroll_into_view_with_scroll_into_view_options(&options);
 }
 
 /// Sharing pins the run, so that its link still works when older runs are deleted.

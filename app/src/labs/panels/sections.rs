@@ -128,6 +128,13 @@ impl Sections {
         }
     }
 
+    /// Opens a section beside those that are open.
+    pub fn open_too(self, section: Section) {
+        if !untrack(|| self.is_open(section)) {
+            self.0.update(|open| open.push(section));
+        }
+    }
+
     /// Closes every section.
     pub fn close_all(self) {
         self.0.set(Vec::new());

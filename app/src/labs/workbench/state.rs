@@ -209,7 +209,7 @@ impl Workbench {
                     }
                     workbench.replay.open(run);
                     if !spec.is_scheduled() {
-                        workbench.sections.open_by_default(Section::Metrics);
+                        workbench.sections.open_too(Section::Metrics);
                     }
                     if workbench.is_stopped.get_value() {
                         workbench.cancel();
