@@ -91,6 +91,12 @@ need_real_brokers() {
     need_kafka
 }
 
+# The Markdown of every example is checked with Mermaid's parser, and some scripts are written for MySQL.
+need_mermaid_and_mariadb() {
+    need_node_modules end2end
+    need_mariadb
+}
+
 check_service_types() {
     local folder
     for folder in "${SERVICES_NODE[@]}"; do npm --prefix "$folder" run --silent check; done
@@ -119,6 +125,7 @@ run_framework_tests() {
     need_broker_clients
     need_sampled_libraries
     need_real_brokers
+    need_mermaid_and_mariadb
     npm --prefix "$SERVICES/full" run --silent build
     mvn --batch-mode --quiet --file "$SERVICES/full/jpa/pom.xml" package
     run_service_tests_in "$SERVICES/full"

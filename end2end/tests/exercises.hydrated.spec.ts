@@ -2,6 +2,7 @@
 import { AxeBuilder } from '@axe-core/playwright';
 import type { Page } from '@playwright/test';
 import { expect, test, type Lab } from './lab.js';
+import { sharedMarkdown } from './share.js';
 
 const WCAG: string[] = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'];
 /** A check on PostgreSQL that ends undecided has searched every starting state. */
@@ -54,13 +55,17 @@ test('a learner breaks the handler, fixes it, and keeps the progress', async ({ 
   await step(lab, 'alice', 'alice');
   await expect(lab.at('step-rows').locator('[data-changed]')).toHaveText('100 → 110');
   await step(lab, 'bob', 'bob');
-  await expect(lab.at('sql-verdict').getByRole('heading')).toContainText('balance = 120, expected = 130');
+  await expect(lab.at('sql-verdict').getByRole('heading')).toHaveText('Broken: each balance grows by exactly its deposits');
+  await expect(lab.at('verdict-values')).toContainText('balance = 120, expected = 130');
+  expect(await sharedMarkdown(lab.page)).toMatch(/^## Broken: each balance grows by exactly its deposits\n[^]*```mermaid/);
   await expect(lab.at('sql-verdict')).toHaveAttribute('data-verdict', 'broken');
   await expect(lab.at('sql-ending')).toContainText('balance = 120, expected = 130');
 
   await lab.at('exercise-go-fix').click();
   await check(lab, `${FIX.slice(0, -1)} and balance = 100;`, 'broken');
   await expect(lab.at('sql-lanes')).toContainText('0 rows');
+  await expect(lab.at('exercise-verdict').getByRole('heading')).toHaveText('Still broken: each balance grows by exactly its deposits');
+  expect(await sharedMarkdown(lab.page)).toContain('Starting state: ');
   await expect(lab.at('exercise-answers')).toHaveCount(0);
   await lab.at('exercise-hint').click();
   await expect(lab.at('exercise-hints').locator('li')).toHaveCount(1);
@@ -94,7 +99,7 @@ test('each symptom with an exercise leads to one that exists', async ({ lab }) =
 test('a bug that needs no race breaks when the sessions take turns', async ({ lab }) => {
   await open(lab, '/exercises/two-formats');
   await step(lab, 'new-format', 'new-format', 'old-format', 'old-format');
-  await expect(lab.at('sql-verdict').getByRole('heading')).toContainText('price_cents = 14, expected = 1400');
+  await expect(lab.at('verdict-values')).toContainText('price_cents = 14, expected = 1400');
 });
 
 test('bad or undecided SQL is explained, stays text, and is kept', async ({ lab }) => {

@@ -8,6 +8,8 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { AxeBuilder } from '@axe-core/playwright';
 import { expect, test, type Page } from '@playwright/test';
+import { parseDiagrams } from './mermaid.js';
+import { pressShare, sharedMarkdown } from './share.js';
 
 const EXAMPLES = fileURLToPath(new URL('../../examples', import.meta.url));
 const PROGRAM = process.env.INTERLEAVE_BIN ?? 'INTERLEAVE_BIN is not set';
@@ -65,6 +67,10 @@ test('an oversell is found, stepped through, and gone once the fix is saved', as
   await expect(verdict).toHaveAttribute('data-verdict', 'broken', SEARCH);
   await expect(lanes.getByRole('columnheader')).toHaveText(['Step', 'buyer-1', 'buyer-2']);
   await expect(page.getByTestId('test-ending')).toContainText('order-1');
+  await expect(verdict.getByRole('heading')).toHaveText('Broken: the lamp is sold once');
+  await expect(verdict.getByTestId('verdict-values')).toHaveText('count(*) is 2, expected 1 (check-then-act)');
+  expect(await sharedMarkdown(page)).toMatch(/^## Broken: the lamp is sold once\n[^]*\*\*Fix:\*\* Lock the row/);
+  await expect(await pressShare(page, 'image')).toHaveText('Image copied.');
 
   await page.getByTestId('test-manual').click();
   await expect(page.getByTestId('test-step-1')).toBeEnabled(SEARCH);
@@ -75,6 +81,7 @@ test('an oversell is found, stepped through, and gone once the fix is saved', as
   await expect(lanes).toHaveCount(0);
   while (await page.getByTestId('test-follow').isEnabled()) await press(page, 'test-follow');
   await expect(verdict).toHaveAttribute('data-verdict', 'broken');
+  expect(await sharedMarkdown(page)).toMatch(/^## Broken: the lamp is sold once\n/);
   expect(errors).toEqual([]);
   await expectAccessible(page);
 
@@ -85,15 +92,20 @@ test('an oversell is found, stepped through, and gone once the fix is saved', as
   await expect(verdict).toContainText('up to 2 preemptions');
 });
 
-test('the HTML and JUnit reports show the counterexample', async ({ page }) => {
-  const flags = ['test', 'oversell.toml', '--html', 'report.html', '--junit', 'report.xml', ...ENGINE];
+test('the HTML, JUnit and Markdown reports show the counterexample', async ({ page }) => {
+  const flags = ['test', 'oversell.toml', '--html', 'report.html', '--junit', 'report.xml', '--markdown', 'report.md', ...ENGINE];
   const { status, stdout } = spawnSync(PROGRAM, flags, { cwd: shop, encoding: 'utf8', ...SEARCH });
   expect([status, stdout.split(':')[0]]).toEqual([1, 'broken']);
   await page.emulateMedia({ colorScheme: 'dark' });
   await page.goto(pathToFileURL(join(shop, 'report.html')).href);
   await expect(page.getByTestId('test-lanes')).toContainText('POST /orders');
-  await expect(page.locator('script')).toHaveCount(0);
+  await expect(page.locator('script')).toHaveCount(1);
   await expectAccessible(page);
+  const markdown = await sharedMarkdown(page);
+  await parseDiagrams(markdown);
+  const withFile = markdown.replace('\n', ' (oversell.toml)\n');
+  expect(await readFile(join(shop, 'report.md'), 'utf8')).toBe(`<!-- interleave test -->\n\n${withFile}`);
+  await expect(await pressShare(page, 'image')).toHaveText('Image copied.');
   const failure = await page.evaluate(
     (xml) => new DOMParser().parseFromString(xml, 'text/xml').querySelector('testcase > failure')?.textContent,
     await readFile(join(shop, 'report.xml'), 'utf8'),

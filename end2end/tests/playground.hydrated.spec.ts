@@ -2,6 +2,8 @@
 import { AxeBuilder } from '@axe-core/playwright';
 import type { Page } from '@playwright/test';
 import { expect, test, type Lab } from './lab.js';
+import { parseDiagrams } from './mermaid.js';
+import { sharedMarkdown, sharedSvg } from './share.js';
 
 const WCAG: string[] = ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'];
 /** A script that holds, and whose search outlasts the test. */
@@ -53,8 +55,8 @@ test('the page opens with a race, the wrong fix still breaks, and the right fix 
   await lab.open('/');
   await lab.at('to-sql').click();
   await shows(lab, 'broken');
-  await expect(lab.at('sql-verdict').getByRole('heading')).toContainText('in_stock is 1, expected 0');
-  await expect(lab.at('sql-verdict')).toContainText('stock and sales add up');
+  await expect(lab.at('sql-verdict').getByRole('heading')).toHaveText('Broken: stock and sales add up');
+  await expect(lab.at('verdict-values')).toContainText('in_stock is 1, expected 0');
   await expect(lab.at('sql-lanes').locator('th')).toHaveText(['Step', 'buyer-1', 'buyer-2']);
   await expect(lab.at('sql-lanes').getByText('amount = 2', { exact: true })).toHaveCount(2);
   await expect(lab.at('sql-ending')).toContainText('returned false');
@@ -267,12 +269,33 @@ test('FOR UPDATE on SQLite is explained', async ({ lab }) => {
   await expect(lab.at('sql-error')).toContainText('SQLite has no FOR UPDATE');
 });
 
+test('Share tells the run on screen, and links to the script that ran', async ({ lab }) => {
+  await open(lab);
+  await shows(lab, 'broken');
+  await lab.at('sql-script').fill('-- edited since');
+  const markdown = await sharedMarkdown(lab.page);
+  expect(markdown).toMatch(/^## Broken: stock and sales add up\n\n`in_stock` is 1, expected 0/);
+  for (const part of ['**Cause:** buyer-1 acted on', '**Fix:** ', '| 2 → 1 |', 'on SQLite', '/sql?example=lost-update>']) expect(markdown).toContain(part);
+  await parseDiagrams(markdown);
+  expect(await sharedSvg(lab.page)).toContain('stock and sales add up');
+
+  await open(lab, '/sql?example=lost-update');
+  await lab.at('sql-manual').click();
+  await shows(lab, 'manual');
+  await step(lab, 'buyer-1');
+  const unfinished = await sharedMarkdown(lab.page);
+  expect(unfinished).toMatch(/^## An unfinished run\n\nStep 1, buyer-1/);
+  await parseDiagrams(unfinished);
+});
+
 test("a scene's script names what broke it, and ends at its crash", async ({ lab }) => {
   const headline = lab.at('sql-verdict').getByRole('heading');
   await open(lab, '/sql?example=scene-late-event');
-  await expect(headline).toHaveText('Broken in a serial order: status = paid, expected = shipped');
+  await expect(headline).toHaveText('Broken in a serial order: once all events are acknowledged, the view has the latest status');
+  await expect(lab.at('verdict-values')).toHaveText('Its query found status = paid, expected = shipped');
   await open(lab, '/sql?example=scene-dual-write');
-  await expect(headline).toHaveText('Broken by a crash: shipped_orders = 1, events = 0');
+  await expect(headline).toHaveText('Broken by a crash: a crash leaves both the new status and its event, or neither');
+  await expect(lab.at('verdict-values')).toHaveText('Its query found shipped_orders = 1, events = 0');
   await expect(lab.at('sql-database')).toHaveValue('sqlite');
   await expect(lab.at('sql-lanes').locator('.sql-step').last()).toHaveAttribute('data-kind', 'fault');
   await expect(lab.at('sql-ending')).toContainText('Empty: broker');

@@ -258,7 +258,8 @@ async function getStuck(room: Room, link: string, nickname: string): Promise<voi
   await desk.getByRole('button', { name: 'Show on the projector' }).click();
   await expect(projector.getByTestId('attempt')).toContainText('<i>my idea</i>');
   await expect(projector.getByRole('table', { name: 'Counterexample' })).toBeInViewport();
-  await expect(projector.getByTestId('attempt-verdict').getByRole('heading')).toContainText(/balance = \d+, expected = \d+/);
+  await expect(projector.getByTestId('attempt-verdict').getByRole('heading')).toHaveText('Still broken: each balance grows by exactly its deposits');
+  await expect(projector.getByTestId('verdict-values')).toContainText(/balance = \d+, expected = \d+/);
   await expect(projector.locator('main')).not.toContainText(nickname);
   await Promise.all([desk, projector].map(expectAccessible));
   await desk.getByRole('button', { name: 'Show the counts again' }).click();

@@ -285,9 +285,9 @@ class Readme(Clone):
         self.assertIn("[service]", (self.folder / "interleave.toml").read_text())
 
     def finds_the_oversell(self, command: str) -> None:
-        script = blocks((ROOT / "docs/test/sql.md").read_text(encoding="utf-8"), "sql")[0]
-        (self.folder / "shop.sql").write_text(script)
-        self.assertIn("never oversold", self.shell(command, code=1))
+        page = (ROOT / "docs/test/sql.md").read_text(encoding="utf-8")
+        (self.folder / "shop.sql").write_text(blocks(page, "sql")[0])
+        self.assertIn(blocks(page, "text")[0], self.shell(command, code=1))
 
     def serves_with_all_engines(self, command: str) -> None:
         """Four servers take too long to start for the fast tier."""

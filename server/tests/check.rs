@@ -110,7 +110,9 @@ fn the_counterexample_is_a_table_with_waits_and_final_rows() {
 fn the_counterexample_has_its_cause_its_values_and_only_the_written_tables() {
     let text = example("lost-update").replace("-- @setup", "-- @setup\ncreate table untouched (n int);");
     let text = Folder::new().with("bug.sql", text).run("check bug.sql").stdout;
-    let why = text.lines().nth(1).unwrap();
+    let first_lines: Vec<&str> = text.lines().take(2).collect();
+    assert_eq!(first_lines, ["broken: stock and sales add up", "`in_stock` is 1, expected 0 (`unsold`)"]);
+    let why = text.lines().nth(2).unwrap();
     assert!(why.starts_with("Why: buyer-1 acted on `amount = 2`, read before buyer-2's update"), "{text}");
     let marked = text.lines().filter(|line| line.trim_start().starts_with('*') && line.contains('|'));
     assert_eq!(marked.count(), 3, "{text}");
@@ -260,11 +262,13 @@ fn an_output_replaces_only_an_empty_file_or_its_own_kind() {
         // The reports also cover a file that could not be tested.
         ("test a.toml --junit", 2),
         ("test a.toml --html", 2),
+        ("check a.sql --markdown", 1),
+        ("test a.toml --markdown", 2),
     ] {
-        let output = folder.0.join("output");
+        let output = folder.0.join("output.txt");
         for foreign in [BOOKING, spec, "<!DOCTYPE html><p>Home", "<?xml version=\"1.0\"?><testsuites/>"] {
             std::fs::write(&output, foreign).unwrap();
-            let refused = folder.run(&format!("{command} output"));
+            let refused = folder.run(&format!("{command} output.txt"));
             assert!(
                 refused.code == Some(2) && refused.stderr.contains("would overwrite output"),
                 "{command}"
@@ -273,7 +277,7 @@ fn an_output_replaces_only_an_empty_file_or_its_own_kind() {
         }
         std::fs::write(&output, "").unwrap();
         for replaced in ["an empty file", "its own output"] {
-            let outcome = folder.run(&format!("{command} output"));
+            let outcome = folder.run(&format!("{command} output.txt"));
             assert_eq!(outcome.code, Some(code), "{command} over {replaced}: {}", outcome.stderr);
             assert!(!outcome.stderr.contains("would overwrite"), "{command} over {replaced}");
             assert!(output.metadata().unwrap().len() > 0, "{command} over {replaced}");
@@ -282,6 +286,69 @@ fn an_output_replaces_only_an_empty_file_or_its_own_kind() {
     let folder = folder.with("a.run", include_str!("stored/87188e5f/early.run"));
     assert!(folder.run("test a.toml --save a.sql").stderr.contains("would overwrite a.sql"));
     assert!(folder.run("test a.toml --save a.run").stderr.contains("a.toml, line 1"));
+}
+
+#[test]
+fn markdown_tells_each_verdict_and_replaces_the_last_report() {
+    let folder = Folder::new()
+        .with("bug.sql", example("lost-update"))
+        .with("fix.sql", example("optimistic-locking-retry"));
+    let folder = folder.with("bad.sql", "-- @session a\nselec 1;");
+    for (line, code, start) in [
+        ("bug.sql", 1, "## Broken: stock and sales add up (bug.sql)\n\n`in_stock` is 1, expected 0"),
+        ("fix.sql", 0, "## Holds (fix.sql)\n\nNo violation in "),
+        ("fix.sql --max-runs 2", 3, "## Undecided (fix.sql)\n\nNo violation in 2 interleavings"),
+        ("bad.sql", 2, "## No result (bad.sql)\n\nbad.sql, line 2"),
+        ("fix.sql --store postgres", 4, "## No result (fix.sql)"),
+    ] {
+        assert_eq!(folder.run(&format!("check {line} --markdown out.md")).code, Some(code), "{line}");
+        let markdown = std::fs::read_to_string(folder.0.join("out.md")).unwrap();
+        assert!(markdown.starts_with(&format!("<!-- interleave check -->\n\n{start}")), "{markdown}");
+        assert_eq!(markdown.contains("```mermaid\nsequenceDiagram"), code == 1, "{markdown}");
+    }
+}
+
+#[test]
+fn markdown_is_added_to_a_jobs_summary() {
+    let folder = Folder::new().with("a.sql", example("lost-update")).with("a.toml", "wrong");
+    // GitHub's summary has no extension. Another runner's is known only by the variable.
+    for (summary, variable) in [("step_summary_1", "another"), ("SUMMARY.md", "SUMMARY.md")] {
+        std::fs::write(folder.0.join(summary), "| earlier |").unwrap();
+        for (command, code) in [("check a.sql", 1), ("test a.toml", 2), ("check a.sql", 1)] {
+            let mut command = folder.command(&format!("{command} --markdown {summary}"));
+            assert_eq!(
+                command.env("GITHUB_STEP_SUMMARY", variable).output().unwrap().status.code(),
+                Some(code)
+            );
+        }
+        let markdown = std::fs::read_to_string(folder.0.join(summary)).unwrap();
+        let headlines: Vec<&str> = markdown.lines().filter(|line| line.starts_with("## ")).collect();
+        let broken = "## Broken: stock and sales add up (a.sql)";
+        assert_eq!(headlines, [broken, "## No result (a.toml)", broken]);
+        assert!(markdown.starts_with("| earlier |\n\n<!--"), "{markdown}");
+    }
+}
+
+#[test]
+fn markdown_is_not_added_to_an_input_a_program_or_another_report() {
+    let files = [("script", example("lost-update")), ("deploy", "#!/bin/sh\n")];
+    let folder = files.iter().fold(Folder::new(), |folder, (name, text)| folder.with(name, text));
+    for line in [
+        "check script --markdown ./script",
+        "test script --markdown script",
+        "check script --markdown deploy",
+        "check script --markdown out --journal out",
+    ] {
+        let refused = folder.run(line);
+        assert!(
+            refused.code == Some(2) && refused.stderr.contains("would overwrite"),
+            "{line}: {}",
+            refused.stderr
+        );
+    }
+    for (name, text) in files {
+        assert_eq!(std::fs::read_to_string(folder.0.join(name)).unwrap(), text);
+    }
 }
 
 /// The server's own table `mysql.user` stands for a table of the user's.

@@ -162,8 +162,10 @@ fn mistakes_name_their_cause() {
 #[ignore = "needs PostgreSQL: ./dev test"]
 fn bad_file_does_not_stop_the_others() {
     let folder = Folder::with(&[("a.toml", DOES_NOT_START), ("b.toml", "faults = 3")]);
-    let Outcome { code, stdout, stderr } =
-        folder.run(&format!("test a.toml b.toml --json --junit out.xml --html out.html {}", engine()));
+    let Outcome { code, stdout, stderr } = folder.run(&format!(
+        "test a.toml b.toml --json --junit out.xml --html out.html --markdown out.md {}",
+        engine()
+    ));
     assert_eq!(code, Some(2), "{stderr}");
     assert!(stderr.starts_with("interleave: b.toml, line 1"), "{stderr}");
     let results: Vec<Value> = serde_json::from_str(&stdout).unwrap();
@@ -171,6 +173,10 @@ fn bad_file_does_not_stop_the_others() {
     assert!(results[0]["error"].as_str().unwrap().contains("no <module> named shop"), "{stdout}");
     assert_eq!(folder.read("out.xml").matches("<error ").count(), 2);
     assert!(folder.read("out.html").contains("no &lt;module&gt; named shop"));
+    let markdown = folder.read("out.md");
+    let headlines: Vec<&str> = markdown.lines().filter(|line| line.starts_with("## ")).collect();
+    assert_eq!(headlines, ["## 2 files: 2 not tested.", "## No result (a.toml)", "## No result (b.toml)"]);
+    assert!(markdown.contains(r"no \<module\> named shop"), "{markdown}");
 }
 
 #[test]

@@ -20,6 +20,15 @@ pub fn opening(verdict: share::Verdict, title: &str, violation: Option<&Violatio
     Story { verdict, headline: headline(title, violation), values, ..Story::default() }
 }
 
+/// A fix of `interleave test` is worded to follow "Fix:", and stands by itself in a story.
+pub fn fix_paragraph(advice: &str) -> String {
+    let mut paragraph = advice.to_owned();
+    if let Some(first) = paragraph.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    paragraph
+}
+
 pub(crate) fn of_script(shown: &Shown) -> Story {
     let mut trace = shown.trace(shown.interleaving.steps.len());
     // The session that stands for a crash has no lane unless it finds something, and its read is nobody's step.
@@ -49,7 +58,13 @@ fn tell(shown: &Shown, trace: &Trace) -> Story {
     story.notes = sentences;
     story.cause.extend(cause);
     if verdict == share::Verdict::Broken {
-        story.wrong_rows = shown.rows().iter().flat_map(|rows| &rows.grids).map(final_rows).collect();
+        for grid in shown.rows().iter().flat_map(|rows| &rows.grids) {
+            if grid.rows.is_empty() {
+                story.notes.push(format!("The table `{}` is empty at the end.", grid.name));
+            } else {
+                story.wrong_rows.push(final_rows(grid));
+            }
+        }
     }
     story.engines.push(match &shown.search {
         Some(report) => report.server.clone(),

@@ -192,10 +192,12 @@ class Secrets(Case):
         self.assertNotIn("hush", text)
         self.assertNotRegex(text, "[0-9a-f]{8}-[0-9a-f]{4}-", "the captured token is shown")
 
-    def test_text_html_and_junit_are_masked(self) -> None:
-        html, junit = self.folder / "report.html", self.folder / "junit.xml"
-        ended = self.expect(BROKEN, self.careless(), "--html", str(html), "--junit", str(junit))
-        for text in [ended.stdout + ended.stderr, html.read_text(), junit.read_text()]:
+    def test_text_and_report_files_are_masked(self) -> None:
+        paths = {flag: self.folder / f"result.{flag}" for flag in ["html", "junit", "markdown"]}
+        ended = self.expect(BROKEN, self.careless(), *(f"--{flag}={path}" for flag, path in paths.items()))
+        # The HTML also holds the SVG, from which Share makes its image.
+        self.assertIn("data-svg=", paths["html"].read_text())
+        for text in [ended.stdout + ended.stderr, *(path.read_text() for path in paths.values())]:
             self.assert_masked(text)
 
     @full_tier

@@ -45,7 +45,7 @@ class Tokens(ScriptedCase):
         )
         read_order = "select md5('order')::uuid as of_row from counter"
         work = two(READ, read_order, run_file("steps.json"), say("$SHOP_PAT"), WRITE, values={"of_file": ORDER})
-        paths = {flag: self.folder / f"result.{flag}" for flag in ["html", "junit", "save"]}
+        paths = {flag: self.folder / f"result.{flag}" for flag in ["html", "junit", "markdown", "save"]}
         file = scripted(work, **QUICK)
         ended = self.expect(BROKEN, file, "--verbose", *(f"--{flag}={path}" for flag, path in paths.items()))
         for text in [ended.stdout + ended.stderr, *(path.read_text() for path in paths.values())]:

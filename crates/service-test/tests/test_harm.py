@@ -93,7 +93,7 @@ class Secrets(ScriptedCase):
         self.assertEqual([line for line in text.splitlines() if "made-up" in line], [])
 
     def test_no_secret_is_in_the_terminal_or_in_a_file(self) -> None:
-        paths = {flag: self.folder / f"result.{flag}" for flag in ["html", "junit", "save"]}
+        paths = {flag: self.folder / f"result.{flag}" for flag in ["html", "junit", "markdown", "save"]}
         ended = self.expect(BROKEN, self.file(), "--verbose", *(f"--{flag}={path}" for flag, path in paths.items()))
         self.assertIn("settings: redis://", ended.stdout)
         self.assert_masked(ended.stdout + ended.stderr)

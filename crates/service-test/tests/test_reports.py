@@ -34,8 +34,16 @@ class ShortReport(ScriptedCase):
     def test_first_five_of_sixty_lines_name_the_cause(self) -> None:
         lines = self.expect(BROKEN, among_wide_reads()).stdout.splitlines()
         self.assertLessEqual(len(lines), LINES_MAX, "\n".join(lines))
-        self.assertRegex("\n".join(lines[:5]), r"(?s)lost update.*n = 0.*Fix")
+        self.assertRegex("\n".join(lines[:5]), r"^broken: the rule\n.*lost update.*\n.*n = 0.*\nFix")
         self.assertRegex("\n".join(lines), r"… \d+ statements")
+
+    @full_tier
+    def test_invariant_without_a_name_is_named_by_its_line_and_a_second_follows_the_values(self) -> None:
+        invariants = [{"sql": "select n = 2 from counter"}, {"name": "it counts", "sql": "select n > 1 from counter"}]
+        lines = self.expect(BROKEN, scripted(two(READ, WRITE)) | {"invariant": invariants}).stdout.splitlines()
+        self.assertRegex(lines[0], r"^broken: the invariant on line \d+$")
+        self.assertEqual(lines[1], "`n` is 1, expected 2 (lost update)")
+        self.assertEqual(lines[2], "Also broken: it counts (`n` is 1, expected > 1).")
 
     @full_tier
     def test_long_trace_keeps_each_refusal_and_names_whose_row_it_met(self) -> None:

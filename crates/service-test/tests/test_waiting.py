@@ -29,9 +29,10 @@ NEXT_JOB = need("select id from job where state = 'new' order by id limit 1")
 
 @full_tier
 class Grace(ScriptedCase):
-    def test_wait_is_in_the_headline_and_outside_the_time_limit(self) -> None:
+    def test_wait_follows_the_values_and_is_outside_the_time_limit(self) -> None:
         file = relayed(MARKS_FIRST, faults=["crash"], settle_ms=50_000)
-        self.assertRegex(self.expect(BROKEN, file, "--max-time", "30").stdout, r"\Abroken: .*even after 50 s\n")
+        text = self.expect(BROKEN, file, "--max-time", "30").stdout
+        self.assertRegex(text, r"\Abroken: the rule\n.*even after 50 s\n")
 
     def test_sweeper_may_remove_the_row_of_a_crashed_try(self) -> None:
         client = one("insert into job default values returning id", "update job set state = 'done' where id = %(id)s")

@@ -1,4 +1,4 @@
-//! Draws a real report of `interleave test` with the step view. Only the server renders it.
+//! Draws a real report of `interleave test` as a timeline and as a table of steps. Only the server renders it.
 //!
 //! `double-charge.json` has the fields of `--json` that are drawn. `crates/service-test/tests/test_events_example.py` runs
 //! the example, and fails if the report is another.
@@ -11,6 +11,7 @@ use serde::Deserialize;
 
 use crate::pictures::share::{self, Story};
 use crate::pictures::step_view::{Cell, Grid, Headline, Kind, Line, Rows, StepView, Trace, with_code};
+use crate::pictures::timeline::TimelineView;
 use crate::playground::{labels, story};
 use crate::reference::recipes;
 
@@ -78,7 +79,7 @@ impl Report {
             timeline: chips::timeline(self),
             notes: summary.notes.clone(),
             cause: vec![summary.cause.clone()],
-            fix: vec![summary.fix.clone()],
+            fix: vec![story::fix_paragraph(&summary.fix)],
             wrong_rows: summary.rows.iter().map(|row| (&grid(row)).into()).collect(),
             engines: ENGINES.map(str::to_owned).into(),
             ..story::opening(share::Verdict::Broken, labels::BROKEN, Some(&self.violation()))
@@ -113,6 +114,7 @@ pub(crate) fn show() -> AnyView {
     let Ok(report) = serde_json::from_str::<Report>(SAVED) else { return ().into_any() };
     let share = share::prepared(&report.story());
     let violation = Some(report.violation());
+    let timeline = chips::timeline(&report);
     let trace = report.trace();
     let summary = report.summary;
     let mut rows =
@@ -129,7 +131,8 @@ pub(crate) fn show() -> AnyView {
         <div class="saved-report" data-testid="saved-report">
             <pre class="command"><code>"interleave test double-charge.toml --engine postgres=temporary"</code></pre>
             <Headline testid="report-verdict" kind="broken" title=labels::BROKEN violation content />
-            <div class="sql-row sql-trace-head"><h3>"The steps that matter"</h3>{share}</div>
+            <div class="sql-row sql-trace-head"><h3>"The counterexample"</h3>{share}</div>
+            <TimelineView timeline />
             <StepView trace label=labels::STEPS testid="report-steps" rows=Some(rows) />
         </div>
     }

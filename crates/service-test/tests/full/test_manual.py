@@ -131,7 +131,10 @@ class Tutorial(Case):
 
         self.env["INTERLEAVE_ENGINE"] = f"postgres={POSTGRES}"
         [in_ci] = re.findall(r"run: (interleave .*)", self.step(7, "yaml"))
-        self.shell(in_ci)
+        summary = self.folder / "step_summary"
+        summary.write_text("An earlier command's text")
+        self.shell(in_ci.replace("$GITHUB_STEP_SUMMARY", str(summary)))
+        self.assertRegex(summary.read_text(), r"(?s)^An earlier command's text\n.*\n## Holds")
         self.assertEqual({path.name for path in self.project.glob("races.*")}, {"races.xml", "races.html"})
 
         file.write_text(self.step(8, "toml") + file.read_text())

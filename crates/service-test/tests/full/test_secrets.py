@@ -21,7 +21,7 @@ class Places(ScriptedCase):
         self.assertEqual([line for line in text.replace("<", "\n").splitlines() if "made-up" in line], [])
 
     def test_no_format_has_them(self) -> None:
-        paths = {flag: self.folder / f"result.{flag}" for flag in ["html", "junit", "save"]}
+        paths = {flag: self.folder / f"result.{flag}" for flag in ["html", "junit", "markdown", "save"]}
         ended = self.expect(BROKEN, self.file(), "--verbose", *(f"--{flag}={path}" for flag, path in paths.items()))
         self.assertIn("readable", ended.stdout)
         self.assert_masked(ended.stdout + ended.stderr)

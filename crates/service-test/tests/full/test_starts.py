@@ -65,9 +65,9 @@ class AmqpAcks(AckCase):
         self.assertIn("again", self.assert_unacknowledged(if_new))
         self.assert_holds(always, *LONG_SEARCH)
 
-    def test_remedy_follows_the_headline(self) -> None:
+    def test_remedy_follows_the_headline_and_its_values(self) -> None:
         text = self.expect(UNDECIDED, self.credits(ACK="no") | {"timeout_ms": 1500}).stdout
-        self.assertIn("on every path", text.splitlines()[1])
+        self.assertIn("on every path", text.splitlines()[2])
         self.assertEqual(text.count("on every path"), 1)
 
     def test_late_ack_needs_a_longer_timeout(self) -> None:

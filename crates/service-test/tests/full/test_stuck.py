@@ -101,7 +101,7 @@ class Deadlocks(ScriptedCase):
     def test_long_lock_is_stuck_although_it_expires_within_the_grace_period(self) -> None:
         file = lockers(locked("a", "b", milliseconds=15_000), locked("b", "a", milliseconds=15_000))
         ended = self.finish(self.start(file, "--grace", "60"))
-        self.assertRegex(ended.stdout, r"^broken: .*\(deadlock\)")
+        self.assertRegex(ended.stdout, r"^broken: work is stuck\n.*\(deadlock\)")
 
     def test_locker_that_gives_up_within_the_grace_period_holds(self) -> None:
         def patient(first: str, second: str) -> list[Step]:

@@ -2,7 +2,7 @@
 
 use app::pictures::share::{self, Story, WrongRows};
 use app::playground::labels as words;
-use app::playground::story::opening;
+use app::playground::story::{fix_paragraph, opening};
 use service_test::{Stepped, Summary, Tested, Watched};
 use service_test_cli::{FileResult, report};
 use sql_check::Verdict;
@@ -65,7 +65,7 @@ fn add_run(story: &mut Story, lanes: &Lanes<'_>, summary: Option<&Summary>, has_
     story.timeline = timeline::of(lanes, summary, has_ended).unwrap_or_default();
     let Some(summary) = summary else { return };
     story.cause.push(summary.cause.as_deref().unwrap_or(report::NO_CAUSE).to_owned());
-    story.fix.extend(summary.fix.clone());
+    story.fix.extend(summary.fix.as_deref().map(fix_paragraph));
     let rows = lanes::rows(String::new(), &summary.rows);
     story.wrong_rows = rows.grids.iter().map(WrongRows::from).collect();
     story.notes.extend(rows.notes);

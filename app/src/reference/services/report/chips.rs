@@ -1,4 +1,4 @@
-//! Makes the timeline that Share draws of the saved report.
+//! Makes the timeline of the saved report.
 //!
 //! `interleave test` labels a chip by its step's role, which its JSON does not have. So the labels are listed here.
 
