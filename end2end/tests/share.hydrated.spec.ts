@@ -28,7 +28,7 @@ async function whyOfDoubleShipment(lab: Lab, shop: Shop): Promise<Locator> {
 
 /** Opens the first idea of a scene, whose recording `edit` has changed. */
 async function openIdea(lab: Lab, edit: (run: IdeaRun) => void): Promise<void> {
-  await lab.page.route('**/idea-runs/*', async (route) => {
+  await lab.page.route('**/idea-runs/**', async (route) => {
     const run: IdeaRun = await (await route.fetch()).json();
     edit(run);
     await route.fulfill({ json: run });
@@ -59,7 +59,7 @@ test('Why? is shared as an image, an SVG and Markdown', async ({ lab, page, shop
   const markdown = await sharedMarkdown(why);
   await parseDiagrams(markdown);
   expect(markdown).toMatch(/^## Broken: An order ships only once\n\nOrder 1 shipped twice\.\n/);
-  expect(markdown).toMatch(/\*\*Cause:\*\* The same event[^]*\*\*Fix:\*\* Switch on inbox[^]*\*\*Wrong rows:\*\* shipments[^]* on SQLite/);
+  expect(markdown).toMatch(/\*\*Cause:\*\* The same event[^]*\*\*Fix:\*\* Use an inbox[^]*\*\*Rows:\*\* shipments[^]* on SQLite/);
   expect(markdown.match(/^\| \d/gm)).toHaveLength(2);
 
   const { name, content } = await sharedFile(why, 'svg');

@@ -24,6 +24,7 @@ use crate::platform::reactive::{Each, effect, flag, piece, text};
 use crate::ui::widgets::{self, Button};
 
 const INBOX_ALTERNATIVE: &str = "An alternative, used in the labs: ship only when the event has the newest version. The version check then drops duplicates too.";
+const INBOX_LIMIT: &str = "An inbox knows only the events that were handled while it was on, and only for as long as it keeps their ids. ";
 const ROW_IS_NEWER: &str =
     "This is the row as it is now. The sentence at the top has its numbers at the time of the anomaly.";
 
@@ -115,6 +116,7 @@ fn explanation(shop: Shop, subject: WhySubject, evidence: Option<&Evidence>) -> 
         .into_iter()
         .map(|protection| fix(shop.status, shop.commands, protection, evidence.is_some()));
     let (replay, replayed) = evidence.and_then(|evidence| replay::parts(shop, evidence)).unzip();
+    let inbox_limit = (kind == AnomalyKind::DoubleShipments).then_some(INBOX_LIMIT);
     let alternative =
         (kind == AnomalyKind::DoubleShipments).then(|| view! { <p class="quiet">{INBOX_ALTERNATIVE}</p> });
     let timeline = match evidence.filter(|evidence| !evidence.entries.is_empty()) {
@@ -135,7 +137,7 @@ fn explanation(shop: Shop, subject: WhySubject, evidence: Option<&Evidence>) -> 
     });
     let is_row_newer = kind.protection() == Protection::Stock && !is_about_all && evidence.is_some();
     view! {
-        <p><b data-testid="why-values">{values}</b>" "{integrity::anomaly_cause(kind)}" "{shortcut}</p>
+        <p><b data-testid="why-values">{values}</b>" "{integrity::anomaly_cause(kind)}" "{inbox_limit}{shortcut}</p>
         {wrong_rows::show(rows)}
         {other_kinds(shop, kind, is_about_all)}
         {is_row_newer.then(|| note("quiet", ROW_IS_NEWER))}

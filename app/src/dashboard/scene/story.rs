@@ -44,20 +44,22 @@ fn link() -> String {
 fn of_play(playback: Playback, play: &ScenePlay) -> Story {
     let stop = playback.stop.get();
     let side = stop.side();
-    let title = format!("{}: {}", stop.scene.title, side.label);
+    let title = stop.scene.title;
     let Some(result) = play.results.last().filter(|_| play.state == PlayState::Ended) else {
         return Story {
             values: Some(stop.scene.about.to_owned()),
             notes: vec!["The scene has not been played to its end, so it has no verdict.".to_owned()],
-            ..story::begin(playback.shop.status, Verdict::Open, None, &title)
+            ..story::begin(playback.shop.status, Verdict::Open, None, title)
         };
     };
     let (state, sentence) = triggers::headline(result);
     let found = AnomalyKind::ALL.iter().copied().find(|kind| result.anomalies.of(*kind) > 0);
+    let at_stake = tabs::kinds_of(stop.scene).first().copied();
     let (verdict, invariant) = match state {
         OrdersState::Broken => (Verdict::Broken, found),
-        OrdersState::Intact => (Verdict::Holds, tabs::kinds_of(stop.scene).first().copied()),
-        OrdersState::Waiting => (Verdict::Open, None),
+        OrdersState::Intact if at_stake.is_some() => (Verdict::Holds, at_stake),
+        // Some scenes show a cost, and no invariant is at stake.
+        OrdersState::Intact | OrdersState::Waiting => (Verdict::Open, None),
     };
     let scene = Scene::of_side(stop.scene, stop.index, &play.results, &play.traces);
     let mut story = Story {
@@ -66,7 +68,7 @@ fn of_play(playback: Playback, play: &ScenePlay) -> Story {
         notes: vec![premise(stop)],
         cause: vec![last_sentence(&scene)],
         wrong_rows: wrong_rows(result),
-        ..story::begin(playback.shop.status, verdict, invariant, &title)
+        ..story::begin(playback.shop.status, verdict, invariant, title)
     };
     // The side's reason is true only of a play that ends as it is meant to.
     if (verdict == Verdict::Broken) == side.breaks() {
@@ -114,10 +116,7 @@ fn of_race(status: LiveStatus, race: &Race) -> Story {
     let mut story = Story {
         values: text::race::verdict(race),
         timeline: timeline::of_race(race),
-        notes: vec![format!(
-            "Two buyers were stepped by hand. Protection of the stock: {}.",
-            protections::stock_name(race.stock)
-        )],
+        notes: vec![format!("Two buyers were stepped by hand. {}.", protections::stock_name(race.stock))],
         cause: vec![text::race::caption(race)],
         ..story::begin(status, verdict, Some(AnomalyKind::LostUpdates), "A race of two buyers")
     };

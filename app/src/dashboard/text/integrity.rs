@@ -158,7 +158,7 @@ pub(crate) const fn anomaly_cause(kind: AnomalyKind) -> &'static str {
             "The transaction committed, but its event never reached the broker. Nothing recorded that it still had to be sent."
         }
         AnomalyKind::DoubleShipments => {
-            "The same event was delivered more than once, and each delivery created a shipment. An inbox knows only the events that were handled while it was on, and only for as long as it keeps their ids."
+            "The same event was delivered more than once, and each delivery created a shipment."
         }
         AnomalyKind::StaleViews => {
             "An older event was handled after a newer one, and overwrote it in the view."
@@ -200,6 +200,31 @@ pub(crate) fn prevention(protection: Protection, stock: Stock) -> String {
     match protection {
         Protection::Stock => protections::stock_help(stock).to_owned(),
         _ => format!("With it, {}{rest}", first.to_lowercase()),
+    }
+}
+
+/// Describes a protection as a change to code, for a reader who does not know the shop's switches.
+pub(crate) const fn fix_in_code(protection: Protection, stock: Stock) -> &'static str {
+    match protection {
+        Protection::Stock => protections::stock_help(stock),
+        Protection::Requests => {
+            "Use an idempotency key: store the request's key in the order's transaction, and answer a repeated key with the stored response."
+        }
+        Protection::Publishing => {
+            "Use an outbox: commit the event in the order's transaction, and let a relay publish it until the broker confirms."
+        }
+        Protection::Routing => {
+            "Partition by key, so that one consumer gets all events of an order, one at a time."
+        }
+        Protection::Dedup => {
+            "Use an inbox: record each event's id in the transaction of its effects, and drop an event whose id is known."
+        }
+        Protection::Ordering => {
+            "Check the version: write an event into the view only if its version is higher."
+        }
+        Protection::Compensation => {
+            "Compensate: let a consumer of the event \u{201c}cancelled\u{201d} return the unit in a second transaction."
+        }
     }
 }
 

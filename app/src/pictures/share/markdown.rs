@@ -17,7 +17,9 @@ pub(super) fn document(story: &Story) -> String {
     blocks.push(Vec::from_iter(story.quoted_steps().iter().map(list_item)).join("\n"));
     blocks.extend(section("Fix", &story.fix));
     blocks.extend(story.wrong_rows.iter().flat_map(table));
-    blocks.push(origin(story));
+    if !story.engines.is_empty() || story.link.is_some() {
+        blocks.push(origin(story));
+    }
     blocks.retain(|block| !block.is_empty());
     blocks.join("\n\n") + "\n"
 }
@@ -46,7 +48,7 @@ fn table(WrongRows { table, columns, rows }: &WrongRows) -> Vec<String> {
     };
     let mut lines = vec![row(columns), format!("|{}", "---|".repeat(columns.len()))];
     lines.extend(rows.iter().take(ROWS_MAX).map(|cells| row(cells)));
-    let mut title = format!("**Wrong rows:** {}", plain(table));
+    let mut title = format!("**Rows:** {}", plain(table));
     if rows.len() > ROWS_MAX {
         title += &format!(" (the first {ROWS_MAX} of {})", rows.len());
     }

@@ -6,8 +6,8 @@
 use std::fmt::Write;
 
 use super::{numbers_of, prose};
-use crate::pictures::timeline::Timeline;
 use crate::pictures::timeline::geometry::{Geometry, Look, PlacedBand, PlacedLevel};
+use crate::pictures::timeline::{Action, Moment, Timeline};
 
 /// The ground of the cause. It is translucent, so that it also suits a dark page.
 const CAUSE_GROUND: &str = "rgba(230, 90, 20, 0.2)";
@@ -21,12 +21,9 @@ pub(super) fn diagram(timeline: &Timeline) -> String {
         lines.push(format!("participant {} as {}", lane_id(lane), name(&timeline.lane_name(lane))));
     }
     for (index, PlacedLevel { level, .. }) in geometry.levels.iter().enumerate() {
-        lines.push(format!(
-            "participant {} as {}<br/>{}",
-            level_id(index),
-            name(&level.name),
-            name(&level.column)
-        ));
+        let column =
+            if level.column.is_empty() { String::new() } else { format!("<br/>{}", name(&level.column)) };
+        lines.push(format!("participant {} as {}{column}", level_id(index), name(&level.name)));
     }
     lines.extend(values(&geometry, None));
     for (index, placed) in geometry.layout.chips.iter().enumerate() {
@@ -60,7 +57,11 @@ fn step(timeline: &Timeline, geometry: &Geometry<'_>, index: usize) -> String {
     let numbers = numbers_of(timeline, chip);
     let numbers = if numbers.is_empty() { numbers } else { format!("[{numbers}] ") };
     let bolt = if chip.look == Look::Fault { "\u{26a1} " } else { "" };
-    let open = if chip.look == Look::Uncommitted { " (not committed yet)" } else { "" };
+    // The label of an `Action::Uncommitted` is its caller's, which may say so itself.
+    let is_write = |moment: &Moment| matches!(moment.action, Action::Write(_));
+    let is_open =
+        chip.look == Look::Uncommitted && timeline.moments[chip.moments.clone()].iter().any(is_write);
+    let open = if is_open { " (not committed yet)" } else { "" };
     let text = label(&format!("{numbers}{bolt}{}{open}", chip.label));
     let lane = lane_id(chip.lane);
     match geometry.arrows.iter().find(|arrow| arrow.to == index && !arrow.is_undo) {

@@ -19,7 +19,7 @@ const PLAIN_TEXT_WIDTH_MAX: f64 = 1_100.0;
 const TEXT_SCALE_MAX: f64 = 1.6;
 /// The most lines of a paragraph, and of a quoted statement.
 const LINES_MAX: usize = 30;
-const STATEMENT_LINES_MAX: usize = 4;
+const STATEMENT_LINES_MAX: usize = 12;
 /// The most paragraphs of the notes, of the cause and of the fix.
 const PARAGRAPHS_MAX: usize = 12;
 const LEADING: f64 = 1.4;

@@ -81,7 +81,7 @@ sequenceDiagram
 
 **Fix:** Skip a known id.
 
-**Wrong rows:** accounts
+**Rows:** accounts
 
 | user_id | charged |
 |---|---|
@@ -109,7 +109,7 @@ fn only_paired_backticks_mark_code() {
 #[test]
 fn paragraph_cannot_become_a_list() {
     let story = Story { notes: vec!["- a".into(), "12. b".into(), "---".into()], ..Story::default() };
-    assert!(story.markdown().contains("\n\n\\- a\n\n12\\. b\n\n\\---\n\n"), "{}", story.markdown());
+    assert!(story.markdown().contains("\n\n\\- a\n\n12\\. b\n\n\\---\n"), "{}", story.markdown());
 }
 
 #[test]

@@ -33,11 +33,7 @@ fn of(status: LiveStatus, evidence: &Evidence) -> Story {
     let stock = status.protections().all_on(status.replicas()).stock;
     for &protection in &evidence.protections {
         story.cause.push(integrity::missing(protection));
-        story.fix.push(format!(
-            "{}. {}",
-            integrity::fix_label(protection, stock),
-            integrity::prevention(protection, stock)
-        ));
+        story.fix.push(integrity::fix_in_code(protection, stock).to_owned());
     }
     story
 }

@@ -21,6 +21,7 @@ pub(super) const STEP_GROUND: &str = "#e8edf3";
 pub(super) const LEVEL: &str = "#173a57";
 pub(super) const MESSAGE: &str = "#6a4c9c";
 pub(super) const MESSAGE_GROUND: &str = "#e4dfed";
+pub(super) const WAIT: &str = "#6f4e00";
 pub(super) const WAIT_GROUND: &str = "#f1e8cf";
 pub(super) const LEASE: &str = "#0b5394";
 pub(super) const LEASE_GROUND: &str = "#f4f8fb";

@@ -17,8 +17,6 @@ use crate::pictures::timeline::{BandKind, Timeline};
 const LANE: f64 = 76.0;
 /// The size of a chip's letters, which is also the least length of the layout's em.
 const LETTERS: f64 = 15.0;
-/// A short run is stretched until an em has this length.
-const EM_MAX: f64 = 30.0;
 /// The chips of a stretched run grow by at most this factor.
 const CHIP_STRETCH_MAX: f64 = 1.2;
 const NAME_WIDTH_MAX: f64 = 170.0;
@@ -53,8 +51,8 @@ pub(super) fn draw(timeline: &Timeline, width_min: f64) -> Picture {
     let geometry = Geometry::of(timeline);
     let origin = names_width(timeline, &geometry) + NAME_GAP;
     let length = geometry.layout.width.max(1.0);
-    let em = ((width_min - origin) / length).clamp(LETTERS, EM_MAX);
-    let width = width_min.max(origin + length * em);
+    let em = ((width_min - origin) / length).max(LETTERS);
+    let width = origin + length * em;
     let mut painter = Painter { timeline, geometry: &geometry, canvas: Canvas::default(), origin, em, width };
 
     painter.lanes();

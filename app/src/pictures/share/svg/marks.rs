@@ -2,7 +2,7 @@
 
 use super::canvas::{
     BAD, BAD_GROUND, Canvas, EDGE, GOOD, GOOD_GROUND, MESSAGE, MESSAGE_GROUND, PAPER, QUIET, STEP_GROUND,
-    Stroke, TEXT, WAIT_GROUND,
+    Stroke, TEXT, WAIT, WAIT_GROUND,
 };
 use super::font::Font;
 use crate::pictures::timeline::geometry::Look;
@@ -28,10 +28,10 @@ impl ChipStyle {
         let ground = match look {
             Look::Message => MESSAGE_GROUND,
             _ if is_marked => BAD_GROUND,
-            Look::Wait => WAIT_GROUND,
+            Look::Wait | Look::Failure => WAIT_GROUND,
             Look::Undo => GOOD_GROUND,
             Look::Folded | Look::Gap | Look::Asked => PAPER,
-            Look::Plain | Look::Uncommitted | Look::Failure | Look::Fault => STEP_GROUND,
+            Look::Plain | Look::Uncommitted | Look::Fault => STEP_GROUND,
         };
         let dashes = match look {
             Look::Uncommitted => Some("5 3"),
@@ -40,7 +40,8 @@ impl ChipStyle {
         };
         let ink = match look {
             _ if is_marked => BAD,
-            Look::Failure => BAD,
+            // A refusal is often a protection at work, so it must not look like damage.
+            Look::Failure => WAIT,
             Look::Undo => GOOD,
             Look::Folded | Look::Gap => QUIET,
             _ => TEXT,
