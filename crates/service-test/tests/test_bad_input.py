@@ -198,7 +198,8 @@ class Secrets(Case):
         # The HTML also holds the SVG, from which Share makes its image.
         self.assertIn("data-svg=", paths["html"].read_text())
         for text in [ended.stdout + ended.stderr, *(path.read_text() for path in paths.values())]:
-            self.assert_masked(text)
+            # Markdown has a backslash before each asterisk.
+            self.assert_masked(text.replace("\\", ""))
 
     @full_tier
     def test_json_is_masked(self) -> None:

@@ -67,7 +67,14 @@ fn add_run(story: &mut Story, lanes: &Lanes<'_>, summary: Option<&Summary>, has_
     story.cause.push(summary.cause.as_deref().unwrap_or(report::NO_CAUSE).to_owned());
     story.fix.extend(summary.fix.as_deref().map(fix_paragraph));
     let rows = lanes::rows(String::new(), &summary.rows);
-    story.wrong_rows = rows.grids.iter().map(WrongRows::from).collect();
+    for table in rows.grids.iter().map(WrongRows::from) {
+        // Rows without a key have the same title, and so share a table.
+        let is_alike = |other: &&mut WrongRows| other.table == table.table && other.columns == table.columns;
+        match story.wrong_rows.iter_mut().find(is_alike) {
+            Some(other) => other.rows.extend(table.rows),
+            None => story.wrong_rows.push(table),
+        }
+    }
     story.notes.extend(rows.notes);
     story.notes.extend(summary.notes.iter().cloned());
 }
