@@ -61,6 +61,7 @@ const MORE: Journeys = {
   'run.hydrated': 'the first screen names',
   'run.ssr': 'shows its verdict',
   'settings.hydrated': 'a slider changes',
+  'share.hydrated': 'Why? is shared as an image',
   'simple.hydrated': 'a fault is picked',
   'story.hydrated': 'names both buyers',
   'subjects.hydrated': 'opens on its transaction',

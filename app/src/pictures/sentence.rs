@@ -17,7 +17,7 @@ use model::journal::event::{
 use model::spec::names::{
     ACCOUNTS, CANCELLED, INBOX, LEDGER, OPEN, ORDERS, OUTBOX, SAGAS, SENT, SETUP, TEST,
 };
-use model::view::fold::{FoldedRun, MarkKind};
+use model::view::fold::FoldedRun;
 
 use self::answer::answered;
 use self::fields::describe;
@@ -34,12 +34,10 @@ const RECORDS_LISTED_MAX: usize = 4;
 /// Follows the description of a write that overwrote an unread write, which the entry alone does not show.
 const UNREAD_WRITE: &str = " It had not read that write.";
 
-/// Describes an entry, with what the run's diagram knows about it.
+/// Describes an entry, with what the rest of the run tells about it.
 pub fn on(folded: &FoldedRun, entry: &Entry) -> String {
-    let loses = matches!(entry.event, Event::Wrote { .. })
-        && folded.mark_of(entry.seq).is_some_and(|mark| mark.kind == MarkKind::BlindWrite);
     of(entry)
-        + if loses {
+        + if folded.loses_update(entry.seq) {
             UNREAD_WRITE
         } else if folded.leases.was_overdue(entry.seq) {
             lease::RAN_OUT
@@ -177,7 +175,7 @@ fn rebalanced(Rebalanced { partition, from, generation, joined, .. }: &Rebalance
     format!("{why} partition {partition} over from {from}{silent}: generation {generation}.")
 }
 
-/// Names where a message was stored. The broker numbers partitions across all topics, and the diagrams do not.
+/// Names where a message was stored. The broker numbers partitions across all topics, and the pages do not.
 fn place(entry: &Entry, partition: u64) -> String {
     match entry.step.as_deref().and_then(|step| step.split('#').next()) {
         Some("retry") => "the retry topic".to_owned(),

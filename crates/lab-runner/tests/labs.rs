@@ -24,8 +24,6 @@ mod citations;
 mod dead_letters;
 #[path = "labs/decisive_steps.rs"]
 mod decisive_steps;
-#[path = "labs/diagrams.rs"]
-mod diagrams;
 #[path = "labs/early_ack.rs"]
 mod early_ack;
 #[path = "labs/examples.rs"]
@@ -82,6 +80,8 @@ mod outbox;
 mod owner_check;
 #[path = "labs/ownership_explanations.rs"]
 mod ownership_explanations;
+#[path = "labs/panels.rs"]
+mod panels;
 #[path = "labs/partitions.rs"]
 mod partitions;
 #[path = "labs/payments.rs"]

@@ -10,7 +10,7 @@
 //! | [`teaching`] | grades lessons and challenges |
 //! | [`search`] | plans sets of related runs: crash points, interleavings, contention |
 //! | [`explanation`] | explains a run in sentences |
-//! | [`view`] | turns a journal into diagrams and tables |
+//! | [`view`] | turns a journal into the state and the tables that a page shows |
 //! | [`checks`] | checks invariants and measures cost, which gives the verdict |
 //! | [`journal`] | defines entries, verdicts and the messages of the API |
 //! | [`spec`] | defines what a run is asked to do, and the catalog of what may be asked |

@@ -6,7 +6,7 @@ pub mod dice;
 mod injected_faults;
 pub mod names;
 mod parse;
-pub(crate) mod partitions;
+pub mod partitions;
 pub mod query;
 pub mod retry;
 pub mod schedule;

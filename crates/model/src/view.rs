@@ -1,4 +1,4 @@
-//! Turns a journal into the data that the diagrams and tables show.
+//! Turns a journal into the data that a run's panels show.
 
 pub mod flow;
 pub mod fold;

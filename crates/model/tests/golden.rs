@@ -5,7 +5,7 @@ use model::journal::canon;
 use model::journal::choices;
 use model::journal::event::{CounterRow, Entry, Event, RowRef, Sale};
 use model::journal::verdict::{Ruling, Verdict};
-use model::view::fold::{FoldedRun, MarkKind, SpanKind};
+use model::view::fold::FoldedRun;
 
 fn journal(name: &str) -> Vec<Entry> {
     let path = format!("{}/tests/golden/{name}.jsonl", env!("CARGO_MANIFEST_DIR"));
@@ -239,20 +239,18 @@ fn canonical_form_ignores_wall_time_and_raw() {
     assert_eq!(canon::first_difference(&entries, &entries[..10]), Some(11));
 }
 
-#[test]
-fn lost_update_is_drawn_as_an_arc() {
-    let entries = journal("unprotected-sqlite");
-    let stage = FoldedRun::of(&entries);
-    let names: Vec<&str> = stage.lanes.iter().map(|lane| lane.name.as_str()).collect();
-    assert_eq!(names, ["buyer-1", "buyer-2", "stock sku-001"]);
-    assert_eq!(stage.arcs.len(), 1);
-    let arc = stage.arcs[0];
-    assert_eq!(stage.marks[arc.from].kind, MarkKind::BlindWrite);
-    assert_eq!((stage.marks[arc.from].seq, stage.marks[arc.to].seq), (11, 9));
+fn writes_that_lose_an_update(entries: &[Entry]) -> Vec<u64> {
+    let folded = FoldedRun::of(entries);
+    entries.iter().map(|entry| entry.seq).filter(|seq| folded.loses_update(*seq)).collect()
 }
 
 #[test]
-fn write_recorded_late_is_not_drawn_as_lost() {
+fn second_write_loses_the_update() {
+    assert_eq!(writes_that_lose_an_update(&journal("unprotected-sqlite")), [11]);
+}
+
+#[test]
+fn write_recorded_late_loses_no_update() {
     let mut entries = journal("unprotected-sqlite");
     // As in a live run: buyer-2 read what buyer-1 had written, and the entry of that write came later.
     let stamp = entries[8].operation.clone().expect("a write");
@@ -262,16 +260,17 @@ fn write_recorded_late_is_not_drawn_as_lost() {
             counter.last_op.clone_from(&stamp);
         }
     }
-    let stage = FoldedRun::of(&entries);
-    assert!(stage.arcs.is_empty() && stage.marks.iter().all(|mark| mark.kind != MarkKind::BlindWrite));
+    assert_eq!(writes_that_lose_an_update(&entries), Vec::<u64>::new());
 }
 
 #[test]
-fn wait_is_drawn_as_a_closed_span() {
-    let stage = FoldedRun::of(&journal("transaction-only-postgres"));
-    let waits = stage.lanes[1].spans.iter().filter(|span| span.kind == SpanKind::Wait).collect::<Vec<_>>();
-    assert_eq!(waits.len(), 1);
-    assert!(waits[0].label.contains("buyer-1") && waits[0].to_us.is_some());
+fn blocked_writer_waits_until_its_next_entry() {
+    let entries = journal("transaction-only-postgres");
+    let blocked =
+        entries.iter().position(|entry| matches!(entry.event, Event::Blocked { .. })).expect("a wait");
+    let wait = FoldedRun::of(&entries[..=blocked]).waits.of("buyer-2").expect("buyer-2 waits");
+    assert_eq!(wait.holder, "buyer-1");
+    assert_eq!(FoldedRun::of(&entries).waits.arrows(), []);
 }
 
 #[test]

@@ -1,12 +1,12 @@
 //! Shows the controls of manual mode: a button for each actor, why others are blocked, and the schedule's actions.
 
 use leptos::prelude::*;
+use model::journal::event::{Entry, Event, LeaseReleased};
 use model::journal::manual::{ActorState, ActorStatus, MoveAction, Offer};
 use model::journal::wire::RunSummary;
 use model::spec::catalog::{Catalog, Guarantee, GuaranteeValue, ScenarioCard};
 use model::spec::settings;
 use model::spec::{FaultKind, InjectedFault, LEASE_TABLE, Spec};
-use model::view::fold::MarkKind;
 
 use super::in_flight::InFlight;
 use super::wait_graph::WaitGraph;
@@ -198,11 +198,28 @@ fn title(offer: &Offer) -> String {
     words.to_owned()
 }
 
-/// Whether an actor's last attempt got no response. A consumer does not notice a lost message; it only waits for the
-/// next.
-fn is_unanswered(actor: &str, last_mark: Option<MarkKind>) -> bool {
-    last_mark == Some(MarkKind::Unreached)
-        || last_mark == Some(MarkKind::Lost) && !actor.starts_with("consumer")
+/// An actor's latest event, except those that only begin an operation or let time pass.
+fn last_event(entries: &[Entry], actor: &str) -> Option<Event> {
+    let own = entries.iter().filter(|entry| entry.actor.as_deref() == Some(actor));
+    let mut events = own.map(|entry| &entry.event);
+    events.rfind(|event| !matches!(event, Event::OperationBegan { .. } | Event::Thought { .. })).cloned()
+}
+
+/// Whether an actor's last attempt got no response.
+fn is_unanswered(actor: &str, last_event: Option<&Event>) -> bool {
+    match last_event {
+        Some(
+            Event::Unreachable { .. }
+            | Event::CutOff(_)
+            | Event::LeaseRefused { no_majority: Some(_), .. }
+            | Event::LeaseReleased(LeaseReleased { no_majority: Some(_), .. }),
+        ) => true,
+        // A consumer does not notice a lost message; it only waits for the next.
+        Some(
+            Event::NoAnswer(_) | Event::AckLost { .. } | Event::ConfirmLost { .. } | Event::SendFailed { .. },
+        ) => !actor.starts_with("consumer"),
+        _ => false,
+    }
 }
 
 /// One actor: a button if it can be chosen, and a line of text otherwise.
@@ -232,13 +249,11 @@ fn ActorChoice(
         .map(step_labels::trouble)
         .unwrap_or_default();
     let status = text(move || {
-        let offer_text = manual.replay.with_folded_at(manual.replay.count.get(), |folded| {
-            (
-                folded.waits.of(&actor_name),
-                folded.lane(&actor_name).and_then(|lane| folded.lanes[lane].last_kind),
-            )
-        });
-        let (waits, last_mark) = offer_text.unwrap_or_default();
+        let replay = manual.replay;
+        let waits =
+            replay.with_folded_at(replay.count.get(), |folded| folded.waits.of(&actor_name)).flatten();
+        let last_event = replay.with_entries(|entries| last_event(entries, &actor_name));
+        let has_called = matches!(last_event, Some(Event::Called { .. }));
         match (&stand, waits) {
             (ActorState::Asleep { .. } | ActorState::Resting { .. }, _) if kills.is_some() => {
                 "has no next step, so it cannot crash now".to_owned()
@@ -246,13 +261,13 @@ fn ActorChoice(
             (ActorState::Asleep { until_us, is_silent: false }, Some(wait)) => {
                 step_labels::asks_again(&wait, *until_us)
             }
-            (ActorState::Resting { until_us: Some(_) }, _) if last_mark == Some(MarkKind::Call) => {
+            (ActorState::Resting { until_us: Some(_) }, _) if has_called => {
                 step_labels::AWAITS_ANSWER.to_owned()
             }
-            (ActorState::Resting { until_us: None }, _) if last_mark == Some(MarkKind::Call) => {
-                step_labels::AWAITS.to_owned()
-            }
-            (ActorState::Resting { until_us: Some(_) }, _) if is_unanswered(&actor_name, last_mark) => {
+            (ActorState::Resting { until_us: None }, _) if has_called => step_labels::AWAITS.to_owned(),
+            (ActorState::Resting { until_us: Some(_) }, _)
+                if is_unanswered(&actor_name, last_event.as_ref()) =>
+            {
                 step_labels::TRIES_AGAIN.to_owned()
             }
             _ => step_labels::stand(&stand) + &trouble,

@@ -19,7 +19,7 @@ pub fn OutboxPanel(
     replay: Replay,
 ) -> impl IntoView {
     let is_used = |folded: &FoldedRun| folded.outbox.ever() > 0;
-    let has_rows = move || replay.with_folded(is_used).unwrap_or_default();
+    let has_rows = move || replay.with_folded_at(replay.shown(), is_used).unwrap_or_default();
     piece_when(has_rows, move || {
         let summary = text(move || replay.with_folded_at(replay.moment(), summary_line).unwrap_or_default());
         let rows = piece(move || replay.with_folded_at(replay.moment(), |folded| rows(&folded.outbox)));

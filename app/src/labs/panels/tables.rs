@@ -3,7 +3,7 @@
 use leptos::prelude::*;
 use model::journal::event::{Fields, RowRef, Text, Value};
 use model::spec::names::OUTBOX;
-use model::view::fold::partition_name;
+use model::spec::partitions::partition_name;
 use model::view::tables::{Partition, Tables, key_of};
 use web_sys::MouseEvent;
 

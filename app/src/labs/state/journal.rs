@@ -37,13 +37,12 @@ pub struct Appended {
 }
 
 impl Journal {
-    /// Removes all entries but keeps their allocations: wasm never returns memory, and would seldom find megabytes in
+    /// Removes all entries but keeps their allocation: wasm never returns memory, and would seldom find megabytes in
     /// one piece again.
     pub fn clear(&mut self) {
-        let Self { mut entries, mut head, .. } = std::mem::take(self);
+        let Self { mut entries, .. } = std::mem::take(self);
         entries.clear();
-        head.clear();
-        (self.entries, self.head) = (entries, head);
+        self.entries = entries;
     }
 
     /// Appends entries. Known entries are skipped, so a resumed feed repeats nothing.
@@ -85,8 +84,7 @@ impl Journal {
             self.kinds.push(entry.event.name());
         }
         self.head.see(&entry);
-        let mark = self.head.marks.last().filter(|mark| mark.seq == entry.seq);
-        self.incidents.extend(mark.and_then(|mark| Some((entry.seq, Incident::of(mark.kind)?))));
+        self.incidents.extend(Incident::of(&entry, &self.head).map(|incident| (entry.seq, incident)));
         self.entries.push(entry);
     }
 
@@ -125,7 +123,7 @@ impl Journal {
         if shown >= self.entries.len() {
             return &self.head;
         }
-        self.checkpoints.at(shown, &self.entries, &self.head)
+        self.checkpoints.at(shown, &self.entries)
     }
 
     /// Returns the seq of an actor's next entry after `seq`, or of its last one before.

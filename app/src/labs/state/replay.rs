@@ -208,11 +208,6 @@ impl Replay {
         self.position.get_untracked().map_or(count, |position| position.min(count))
     }
 
-    /// Calls `read` with the folded state of the shown entries (tracked).
-    pub fn with_folded<T>(&self, read: impl FnOnce(&FoldedRun) -> T) -> Option<T> {
-        self.with_folded_at(self.shown(), read)
-    }
-
     /// Calls `read` with the folded state of the first `shown` entries.
     pub fn with_folded_at<T>(&self, shown: usize, read: impl FnOnce(&FoldedRun) -> T) -> Option<T> {
         self.journal.try_update_value(|journal| read(journal.folded(shown)))

@@ -5,7 +5,7 @@ use model::journal::verdict::Judgement;
 use model::spec::catalog::Catalog;
 use model::spec::counters::{self, Counters};
 use model::spec::names::{LEDGER, ORDERS, OUTBOX, PAYMENTS, RESERVATIONS, SHIPMENTS, STEPS, VIEW, WAITS};
-use model::view::fold::{FoldedRun, PROVIDER};
+use model::view::fold::FoldedRun;
 use model::view::tables::Tables;
 
 use super::focus::Emphasis;
@@ -24,6 +24,7 @@ const NOT_ABOUT_STORED_VALUES: [&str; 8] = [
     "no-predicate-phantom",
     "no-read-skew",
 ];
+const NO_CYCLE: &str = "no-anti-dependency-cycle";
 
 /// A value that is drawn as a level.
 pub(super) enum Gauge<'a> {
@@ -98,7 +99,13 @@ fn mark_anomalies(
     catalog: &Catalog,
 ) {
     let mut broken = run.broken();
-    broken.retain(|judgement| !NOT_ABOUT_STORED_VALUES.contains(&judgement.invariant.as_str()));
+    let is_about_reads =
+        |judgement: &Judgement| NOT_ABOUT_STORED_VALUES.contains(&judgement.invariant.as_str());
+    // A wrong read also closes a cycle of dependencies, which then says nothing about the stored values either.
+    if broken.iter().any(|judgement| is_about_reads(judgement)) {
+        broken.retain(|judgement| judgement.invariant != NO_CYCLE);
+    }
+    broken.retain(|judgement| !is_about_reads(judgement));
     let shown_by = |judgement: &Judgement| gauges.iter().position(|gauge| gauge.shows(&judgement.invariant));
     let fallback = broken.iter().all(|judgement| shown_by(judgement).is_none()).then_some(0);
     // Of several rows, the verdict does not say which one is wrong.
@@ -181,7 +188,7 @@ impl Gauge<'_> {
             Self::Sum => ("A + B".into(), ""),
             Self::Rows(table) | Self::Service(table) => (levels::table(table).into(), ""),
             Self::Cents(table) => ((*table).into(), "cents"),
-            Self::Charges => (PROVIDER.into(), "known charges"),
+            Self::Charges => ("provider".into(), "known charges"),
             Self::View(row) => {
                 (levels::view(run, row), if run.has_deltas() { STEPS } else { levels::STATUS })
             }
@@ -217,11 +224,7 @@ impl Gauge<'_> {
             Self::Cents(table) => {
                 Reading::of(rows(table).map(|fields| number(fields, "amount")).sum::<i64>())
             }
-            Self::Charges => {
-                let folded = FoldedRun::of(past);
-                let known = folded.lane(PROVIDER).and_then(|lane| folded.lanes[lane].levels.last());
-                Reading::of(known.map_or(0, |level| level.amount))
-            }
+            Self::Charges => Reading::of(FoldedRun::of(past).charges()),
             Self::View(row) => {
                 Reading { text: levels::order(run, tables.rows.get(row)), height: cell(row, STEPS) }
             }

@@ -3,7 +3,7 @@
 use model::explanation::SentenceKind;
 use model::journal::event::Event;
 use model::spec::{Pace, Spec};
-use model::view::fold::{FoldedRun, PROVIDER};
+use model::view::fold::FoldedRun;
 use serde_json::{Value, json};
 
 use crate::citations::transcript::Transcript;
@@ -76,13 +76,13 @@ async fn remaining_dead_letter_is_a_caveat() {
 }
 
 #[tokio::test]
-async fn checkout_diagram_has_no_provider_lane() {
+async fn unanswered_checkout_step_is_no_charge() {
     let mut explanations = Transcript::new().await;
     let fields =
         json!({ "scenario": "checkout", "strategy": "saga-log", "workload": { "lost_answers": 100 } });
     let entries = explanations.of(fields).await.entries;
     assert!(entries.iter().any(|entry| matches!(entry.event, Event::NoAnswer(_))));
-    assert_eq!(FoldedRun::of(&entries).lane(PROVIDER), None);
+    assert_eq!(FoldedRun::of(&entries).charges(), 0);
 }
 
 #[tokio::test]

@@ -4,7 +4,7 @@ use model::journal::event::{Entry, Event};
 use model::journal::verdict::Ruling;
 use model::spec::Spec;
 use model::spec::schedule::Schedule;
-use model::view::fold::{FoldedRun, MarkKind};
+use model::view::fold::FoldedRun;
 use serde_json::json;
 
 use crate::harness::{STORES, open_lab, run, run_at, sample, seeds, spec, verdict};
@@ -22,9 +22,10 @@ async fn unprotected_buyers_lose_updates() {
     }
 }
 
-/// Returns the number of writes that the diagram shows as lost updates.
+/// Returns the number of writes that the page describes as lost updates.
 fn shown_as_lost(entries: &[Entry]) -> u64 {
-    FoldedRun::of(entries).marks.iter().filter(|mark| mark.kind == MarkKind::BlindWrite).count() as u64
+    let folded = FoldedRun::of(entries);
+    entries.iter().filter(|entry| folded.loses_update(entry.seq)).count() as u64
 }
 
 #[tokio::test(flavor = "multi_thread")]

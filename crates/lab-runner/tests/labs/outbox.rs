@@ -207,36 +207,6 @@ async fn crash_before_batch_mark_resends_all() {
     }
 }
 
-/// Returns the levels of the outbox's lane, each with the event that set it.
-fn levels(entries: &[Entry]) -> Vec<(String, i64)> {
-    let stage = model::view::fold::FoldedRun::of(entries);
-    let lane = stage.lane("outbox").expect("the outbox has a lane");
-    let name =
-        |seq: u64| entries.iter().find(|entry| entry.seq == seq).map(|entry| entry.event.name().to_owned());
-    stage.lanes[lane].levels.iter().map(|level| (name(level.seq).unwrap_or_default(), level.amount)).collect()
-}
-
-#[tokio::test]
-async fn outbox_lane_drops_a_row_when_marked() {
-    let (lab, _folder) = open_lab().await;
-    let asked = |strategy: &str, faults: Value| {
-        let fields = json!({
-            "lab": "outbox", "scenario": "order-placed", "strategy": strategy, "workload": { "orders": 1 },
-            "schedule": { "kind": "seeded" }, "hardships": faults,
-        });
-        spec(&lab, "sqlite", fields)
-    };
-    let crash = json!([{ "kind": "crash", "at": "relay/mark#1" }]);
-    for faults in [json!([]), crash] {
-        let levels = levels(&run(&lab, asked("outbox-polling", faults)).await);
-        let [(_, 1), (marked, 0)] = levels.as_slice() else { panic!("{levels:?}") };
-        assert_eq!(marked, "stored");
-    }
-    // A relay with a cursor is done with a row when it polls for the next one.
-    let levels = levels(&run(&lab, asked("outbox-last-id", json!([]))).await);
-    let [(_, 1), (_, 0)] = levels.as_slice() else { panic!("{levels:?}") };
-}
-
 #[tokio::test]
 #[ignore = "slow: ./dev test full rust"]
 async fn deleting_sent_rows_is_safe_with_unique_ids() {

@@ -101,10 +101,6 @@ pub(crate) const PUBLISH: &str = "publish";
 pub const RETURN: &str = "return";
 /// Separates a request's id from the number of its delivery, if the request was carried out again as another operation.
 pub const REPEAT_SEPARATOR: &str = "~";
-/// The label of a pause, and of the mark by which a live run announces one.
-pub const PAUSED_LABEL: &str = "paused";
-/// The label of the mark where a machine is down and the database has not noticed.
-pub const MACHINE_DOWN_LABEL: &str = "machine down";
 /// The reason why an invariant held that is known to break, if breaking it takes more than another interleaving.
 pub const CONDITIONS_NOT_MET: &str = "the conditions to break it were not met";
 

@@ -1,4 +1,4 @@
-//! Names the workload parameters that both scenarios and explanations or diagrams use.
+//! Names the workload parameters that both scenarios and explanations or pictures use.
 //!
 //! A name that ends in `_ms` is in milliseconds of run time.
 

@@ -3,7 +3,7 @@
 use model::journal::event::Entry;
 use model::view::fold::FoldedRun;
 
-/// The most checkpoints. Each holds all marks up to its position, so together they are about as large as the entries.
+/// The most checkpoints. Each holds the writes and the outbox rows up to its position.
 const CHECKPOINTS_MAX: usize = 8;
 /// The minimum number of entries between checkpoints. Folding this many takes well under an animation frame.
 const SPACING_MIN: usize = 2_000;
@@ -19,25 +19,18 @@ pub(super) struct Checkpoints {
     saved: Vec<FoldedRun>,
     /// The checkpoint shortly before the position that the user stepped back to.
     near: Option<FoldedRun>,
-    /// Whether the checkpoints were made after the run ended, and so have all its lanes.
-    is_of_finished_run: bool,
 }
 
 impl Checkpoints {
-    /// Returns the folded state of the first `shown` entries. `head` is the state of all entries.
-    pub fn at(&mut self, shown: usize, entries: &[Entry], head: &FoldedRun) -> &FoldedRun {
-        // The lanes of a running run are not known yet, and existing checkpoints must not change.
-        let empty = || if head.is_over { head.emptied() } else { FoldedRun::default() };
-        if head.is_over != self.is_of_finished_run {
-            *self = Self { latest: empty(), saved: Vec::new(), near: None, is_of_finished_run: head.is_over };
-        }
+    /// Returns the folded state of the first `shown` entries.
+    pub fn at(&mut self, shown: usize, entries: &[Entry]) -> &FoldedRun {
         let steps_back = (shown + 1..shown + NEAR).contains(&folded_count(&self.latest));
         let before = self.saved.iter().chain(&self.near).filter(|copy| folded_count(copy) <= shown);
         let nearest = before.max_by_key(|copy| folded_count(copy));
         if shown < folded_count(&self.latest)
             || nearest.is_some_and(|copy| folded_count(copy) > folded_count(&self.latest) + SPACING_MIN)
         {
-            self.latest = nearest.map_or_else(empty, FoldedRun::clone);
+            self.latest = nearest.cloned().unwrap_or_default();
         }
         let spacing = (entries.len() / CHECKPOINTS_MAX + 1).max(SPACING_MIN);
         for entry in &entries[folded_count(&self.latest)..shown] {
@@ -81,11 +74,7 @@ mod tests {
     fn state_is_the_same_from_any_direction() {
         let (entries, mut checkpoints) = (long_run(), Checkpoints::default());
         for shown in [7_000, 6_999, 6_998, 6_499, 6_498, 4_000, 3_999, 0, 6_500, 2_001] {
-            assert!(
-                *checkpoints.at(shown, &entries[..8_000], &FoldedRun::default())
-                    == FoldedRun::of(&entries[..shown]),
-                "{shown}"
-            );
+            assert!(*checkpoints.at(shown, &entries[..8_000]) == FoldedRun::of(&entries[..shown]), "{shown}");
         }
         assert_eq!(checkpoints.saved.iter().map(folded_count).collect::<Vec<_>>(), [2_000, 4_000, 6_000]);
     }
@@ -94,7 +83,7 @@ mod tests {
     fn steps_back_share_a_near_checkpoint() {
         let (entries, mut checkpoints) = (long_run(), Checkpoints::default());
         for shown in (6_990..=7_000).rev() {
-            checkpoints.at(shown, &entries, &FoldedRun::default());
+            checkpoints.at(shown, &entries);
         }
         assert_eq!(checkpoints.near.as_ref().map(folded_count), Some(6_999 - NEAR));
     }
@@ -103,7 +92,7 @@ mod tests {
     fn checkpoints_are_bounded_as_journal_grows() {
         let (entries, mut checkpoints) = (long_run(), Checkpoints::default());
         for held in (1_000..=entries.len()).step_by(1_000) {
-            checkpoints.at(held - 1, &entries[..held], &FoldedRun::default());
+            checkpoints.at(held - 1, &entries[..held]);
         }
         assert_eq!(checkpoints.saved.len(), CHECKPOINTS_MAX);
     }

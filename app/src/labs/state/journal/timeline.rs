@@ -1,8 +1,9 @@
 //! Computes the marks above the scrubber: faults, refused or overwritten writes, and violations.
 
-use model::journal::event::Entry;
+use model::journal::event::{Effect, Entry, Event, FenceRaised, Fields, LeaseReleased, Outcome, Value};
+use model::journal::manual::InFlightActionKind;
 use model::journal::verdict::{Judgement, Ruling, Verdict};
-use model::view::fold::MarkKind;
+use model::view::fold::FoldedRun;
 
 use super::Journal;
 use crate::pictures::run_timeline::decisive;
@@ -11,6 +12,9 @@ use crate::pictures::run_timeline::decisive;
 const POSITIONS: u64 = 200;
 /// The minimum width of a fault, so that an instant one is visible.
 const WIDTH_MIN: u64 = 2;
+
+/// The lowest HTTP status that is an error.
+const ERROR_STATUS_MIN: u16 = 400;
 
 /// The kind of problem at an entry, in drawing order: the last is drawn on top.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -28,17 +32,58 @@ const SHAPES: [(&str, &str); 3] =
     [("m0 6h2v4h-2z", "injected"), ("v10", "conflict"), ("m-2 0h4l-2 10z", "violation")];
 
 impl Incident {
-    /// The kind of problem that a mark shows, if any.
-    pub fn of(kind: MarkKind) -> Option<Self> {
-        match kind {
-            MarkKind::BlindWrite | MarkKind::Conflict | MarkKind::Refused | MarkKind::Unknown => {
-                Some(Self::Conflict)
-            }
-            MarkKind::Lost | MarkKind::Unreached | MarkKind::PutAside | MarkKind::Crash | MarkKind::Stall => {
-                Some(Self::Fault)
-            }
-            _ => None,
+    /// The kind of problem at the entry that was folded last, if it has one.
+    pub fn of(entry: &Entry, folded: &FoldedRun) -> Option<Self> {
+        if folded.loses_update(entry.seq) || is_conflict(&entry.event) {
+            Some(Self::Conflict)
+        } else if is_fault(&entry.event) {
+            Some(Self::Fault)
+        } else {
+            None
         }
+    }
+}
+
+fn is_conflict(event: &Event) -> bool {
+    match event {
+        Event::Conflict { .. }
+        | Event::Fenced { .. }
+        | Event::FenceRaised(FenceRaised { found: None, .. })
+        | Event::EngineRefused { .. }
+        | Event::CommitRefused { .. }
+        | Event::CallAnswered { status: ERROR_STATUS_MIN.., .. }
+        | Event::OperationEnded { outcome: Outcome::Unknown(_) } => true,
+        // An earlier number is only a duplicate.
+        Event::OutOfSequence { sequence, expected, .. } => sequence >= expected,
+        Event::Stored { effect, now, .. } => *effect != Effect::Unchanged && replaces_newer_version(now),
+        _ => false,
+    }
+}
+
+fn replaces_newer_version(row: &Fields) -> bool {
+    match (row.get("version"), row.get("previous_version")) {
+        (Some(Value::Integer(version)), Some(Value::Integer(previous))) => version < previous,
+        _ => false,
+    }
+}
+
+fn is_fault(event: &Event) -> bool {
+    match event {
+        Event::Crashed
+        | Event::Paused { .. }
+        | Event::AckLost { .. }
+        | Event::ConfirmLost { .. }
+        | Event::SendFailed { .. }
+        | Event::CommittedPast { .. }
+        | Event::NoAnswer(_)
+        | Event::Unreachable { .. }
+        | Event::CutOff(_)
+        | Event::LeaseRefused { no_majority: Some(_), .. }
+        | Event::LeaseReleased(LeaseReleased { no_majority: Some(_), .. })
+        | Event::DeadLettered(_)
+        | Event::Stuck(_) => true,
+        Event::InFlight(action) => action.act == InFlightActionKind::Drop,
+        _ => false,
     }
 }
 
@@ -57,8 +102,8 @@ impl Journal {
         let position = |seq: u64| seq.min(all) * POSITIONS / all;
         let mut paths = SHAPES.map(|_| String::new());
         for outage in &self.head.outages {
-            let from = position(outage.from.0);
-            let width = (position(outage.until.map_or(all, |until| until.0)) - from).max(WIDTH_MIN);
+            let from = position(outage.from);
+            let width = (position(outage.until.unwrap_or(all)) - from).max(WIDTH_MIN);
             paths[0] += &format!("M{from} 6h{width}v4h-{width}z");
         }
         let mut last_drawn = SHAPES.map(|_| u64::MAX);

@@ -1,7 +1,7 @@
 //! Tests runs that are easy to explain wrongly, one for each kind of mistake.
 
 use model::explanation::{GuaranteeOutcome, SentenceKind};
-use model::journal::event::Event;
+use model::journal::event::{Event, OperationKind};
 use serde_json::{Value, json};
 
 use crate::citations::transcript::Transcript;
@@ -112,7 +112,12 @@ async fn a_declined_transfer_is_not_sold_out() {
     let explanation =
         Transcript::new().await.of(json!({ "scenario": "transfer", "strategy": "locks-on-all-read" })).await;
     assert!(verdict(&explanation.entries).metrics.sold_out > 0);
-    let stage = model::view::fold::FoldedRun::of(&explanation.entries);
-    assert!(stage.marks.iter().any(|mark| mark.label == "insufficient funds"));
+    let mut outcomes = explanation.entries.iter().filter_map(|entry| match &entry.event {
+        Event::OperationEnded { outcome } => {
+            Some(outcome.words(OperationKind::of(entry.operation.as_deref())))
+        }
+        _ => None,
+    });
+    assert!(outcomes.any(|words| words == "insufficient funds"));
     assert!(!explanation.full_text().contains("sold"), "{explanation:?}");
 }

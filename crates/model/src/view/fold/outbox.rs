@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use super::{FoldedRun, SpanKind};
+use super::is_step;
 use crate::journal::event::{Effect, Entry, Event, Fields, Marked, Record, Text, Value};
 use crate::spec::names::{OUTBOX, PARKED, PLACE, SENT};
 
@@ -11,7 +11,7 @@ const KEPT_BYTES: &str = "kept_bytes_of_log";
 /// The step in which a relay reads the log.
 const PEEK: &str = "peek";
 /// The step in which a relay advances its slot past everything that it has sent.
-pub(super) const ADVANCE: &str = "advance";
+const ADVANCE: &str = "advance";
 
 /// The committed contents of the outbox, according to the entries so far.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -152,74 +152,65 @@ impl Outbox {
         let published_us = before.and_then(|before| before.published_us);
         self.rows.insert(id, OutboxRow { since_us, committed, published_us, ..row });
     }
-}
 
-impl FoldedRun {
-    /// Updates the outbox from an entry.
-    pub(super) fn see_outbox(&mut self, entry: &Entry) {
+    /// Updates the outbox from an entry. `is_open` says whether the entry's actor is in a transaction.
+    pub(super) fn see(&mut self, entry: &Entry, is_open: bool) {
         let actor = entry.actor.clone().unwrap_or_default();
-        let is_open =
-            self.lane(&actor).and_then(|lane| self.ongoing(lane, &[SpanKind::Transaction])).is_some();
-        let outbox = &mut self.outbox;
         let kept = entry.raw.get(KEPT_BYTES).and_then(|kept| kept.parse().ok());
-        outbox.kept_bytes = kept.or(outbox.kept_bytes);
+        self.kept_bytes = kept.or(self.kept_bytes);
         match &entry.event {
-            Event::Header(header) => outbox.holds_keys = header.spec.setting("park_row_only") == 0,
+            Event::Header(header) => self.holds_keys = header.spec.setting("park_row_only") == 0,
             Event::Stored { row, now, committed, .. } if row.table == OUTBOX && !now.is_empty() => {
                 let written = parse_row(&row.key, now, entry);
                 if *committed {
-                    outbox.put(row.key.clone(), written);
+                    self.put(row.key.clone(), written);
                 } else {
-                    outbox.open.entry(actor).or_default().push((row.key.clone(), written));
+                    self.open.entry(actor).or_default().push((row.key.clone(), written));
                 }
             }
             Event::Stored { row, effect: Effect::Removed, .. } if row.table == OUTBOX => {
-                outbox.removed += usize::from(outbox.rows.remove(&row.key).is_some());
+                self.removed += usize::from(self.rows.remove(&row.key).is_some());
             }
-            Event::Claimed { rows, .. } => outbox.selected(entry, rows, is_open),
+            Event::Claimed { rows, .. } => self.selected(entry, rows, is_open),
             Event::Marked(Marked { state, rows }) => {
                 for id in rows {
-                    let Some(row) = outbox.rows.get(id) else { continue };
+                    let Some(row) = self.rows.get(id) else { continue };
                     let marked = OutboxRow { state: state.clone(), ..row.clone() };
                     if is_open {
-                        outbox.open.entry(actor.clone()).or_default().push((id.clone(), marked));
+                        self.open.entry(actor.clone()).or_default().push((id.clone(), marked));
                     } else {
-                        outbox.put(id.clone(), marked);
+                        self.put(id.clone(), marked);
                     }
                 }
             }
             // A log reader marks no rows: it does not read again what the slot has passed.
             Event::Note { .. } if is_step(entry, ADVANCE) => {
-                let last = entry.operation.as_ref().and_then(|id| outbox.rows.get(id)?.published_us);
-                let sent = outbox
+                let last = entry.operation.as_ref().and_then(|id| self.rows.get(id)?.published_us);
+                let sent = self
                     .rows
                     .values_mut()
                     .filter(|row| row.published_us.is_some() && row.published_us <= last);
                 sent.for_each(|row| row.state = SENT.into());
             }
             Event::Committed => {
-                outbox.locked.retain(|_, by| *by != actor);
-                for (id, mut row) in outbox.open.remove(&actor).unwrap_or_default() {
+                self.locked.retain(|_, by| *by != actor);
+                for (id, mut row) in self.open.remove(&actor).unwrap_or_default() {
                     (row.since_us, row.committed) = (entry.at_us, entry.seq);
-                    outbox.put(id, row);
+                    self.put(id, row);
                 }
             }
             Event::RolledBack | Event::EngineRefused { .. } | Event::Crashed | Event::CutOff(_) => {
-                outbox.locked.retain(|_, by| *by != actor);
-                outbox.open.remove(&actor);
+                self.locked.retain(|_, by| *by != actor);
+                self.open.remove(&actor);
             }
             Event::Published { message, .. } => {
-                if let Some(row) = outbox.rows.get_mut(&message.id) {
+                if let Some(row) = self.rows.get_mut(&message.id) {
                     row.published_us.get_or_insert(entry.at_us);
                 }
             }
             _ => {}
         }
     }
-}
-
-pub(super) fn is_step(entry: &Entry, label: &str) -> bool {
-    entry.step.as_deref().is_some_and(|step| step.starts_with(label))
 }
 
 fn parse_row(id: &str, fields: &Fields, entry: &Entry) -> OutboxRow {

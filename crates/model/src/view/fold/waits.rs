@@ -2,12 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::{FoldedRun, SpanKind};
+use super::{HeldLocks, Leases};
 use crate::checks::mail::is_relay;
 use crate::journal::event::{Entry, Event, Lock, Refusal, Text};
-
-/// Ends a wait's label once the holder that it names has released the lock.
-const AND_OTHERS: &str = " and others";
 
 /// The lock or lease that an actor waits for.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -126,12 +123,11 @@ fn waits_for_itself(arrows: &[Wait], actor: &Text) -> bool {
     false
 }
 
-impl FoldedRun {
-    /// A lane's actor took the lock on this row or name. A wait is recorded only once, so the remaining waiters now
-    /// wait for this actor.
-    pub(super) fn pass_lock_to(&mut self, holder: usize, locked: &str) {
-        let has_one_lock = self.has_one_lock;
-        self.hand_over(&Text::from(&self.lanes[holder].name), &|awaited| match awaited {
+impl Waits {
+    /// An actor took the lock on this row or name. A wait is recorded only once, so the remaining waiters now wait for
+    /// this actor.
+    pub(super) fn pass_lock(&mut self, locked: &str, holder: &Text, has_one_lock: bool) {
+        self.hand_over(holder, &|awaited| match awaited {
             Awaited::Lock(Lock::Database) => has_one_lock,
             Awaited::Lock(Lock::Row { row } | Lock::Key { row }) => {
                 locked.split_once(' ') == Some((&row.table, &row.key))
@@ -141,61 +137,49 @@ impl FoldedRun {
         });
     }
 
-    /// A lane's actor sold its unit, so its waiters move to the first unit that is still locked.
-    pub(super) fn next_unit(&mut self, seller: usize) {
-        let seller = self.lanes[seller].name.as_str();
-        let Some(awaited) = self.waits.by_waiter.iter().find_map(|(_, (awaited, by, _))| {
-            let is_match =
-                matches!(awaited, Awaited::Lock(Lock::Unit { .. })) && by.iter().any(|by| by == seller);
-            is_match.then(|| awaited.clone())
-        }) else {
-            return;
-        };
-        let Awaited::Lock(Lock::Unit { of }) = &awaited else { return };
-        let product = format!("{of}.");
-        let mut units = self.rows.keys().filter(|name| name.starts_with(&product));
-        if let Some(holder) = units.find_map(|name| self.holder(self.lane(name)?)) {
-            self.hand_over(&holder.into(), &|other| *other == awaited);
+    /// An actor sold its unit, so its waiters move to the first unit that is still locked.
+    pub(super) fn pass_to_next_unit(&mut self, seller: &Text, locks: &HeldLocks) {
+        let product = self.by_waiter.values().find_map(|(awaited, holders, _)| match awaited {
+            Awaited::Lock(Lock::Unit { of }) if holders.contains(seller) => Some(of.clone()),
+            _ => None,
+        });
+        let Some(product) = product else { return };
+        if let Some(holder) = locks.holder_of_first_unit(&product.to_string()) {
+            let unit = Awaited::Lock(Lock::Unit { of: product });
+            self.hand_over(holder, &|awaited| *awaited == unit);
         }
     }
 
     /// Makes the waiters for such a lock wait for this holder.
     fn hand_over(&mut self, holder: &Text, is_match: &dyn Fn(&Awaited) -> bool) {
-        for (waiter, (awaited, by, is_queued)) in &mut self.waits.by_waiter {
-            if *is_queued || waiter == holder || by.contains(holder) || !is_match(awaited) {
-                continue;
-            }
-            by.clear();
-            by.push(holder.clone());
-            let Some(&lane) = self.lane_indexes.get(waiter.as_str()) else { continue };
-            let wait = self.lanes[lane].spans.last_mut().filter(|span| span.kind == SpanKind::Wait);
-            if let Some(wait) = wait.filter(|wait| !wait.label.ends_with(AND_OTHERS)) {
-                wait.label = format!("{}{AND_OTHERS}", wait.label).into();
+        for (waiter, (awaited, by, is_queued)) in &mut self.by_waiter {
+            if !*is_queued && waiter != holder && !by.contains(holder) && is_match(awaited) {
+                *by = vec![holder.clone()];
             }
         }
     }
 
     /// Updates the graph: an actor's entry either starts a wait or ends its previous one.
-    pub(super) fn see_wait(&mut self, actor: &str, entry: &Entry) {
-        self.waits.victim = None;
+    pub(super) fn see(&mut self, actor: &str, entry: &Entry, leases: &Leases) {
+        self.victim = None;
         match &entry.event {
             Event::Blocked { lock, by } => {
                 let wait = (Awaited::Lock(lock.clone()), by.clone(), false);
-                self.waits.by_waiter.insert(actor.into(), wait);
+                self.by_waiter.insert(actor.into(), wait);
             }
             Event::Queued { lock, behind } => {
                 let wait = (Awaited::Lock(lock.clone()), vec![behind.clone()], true);
-                self.waits.by_waiter.insert(actor.into(), wait);
+                self.by_waiter.insert(actor.into(), wait);
             }
             Event::LeaseRefused { lease, no_majority: None } if !is_relay(entry) => {
-                let holder = self.leases.ends.get(lease).map(|(lane, _)| Text::from(&self.lanes[*lane].name));
+                let holder = leases.holder(lease).cloned();
                 let wait = (Awaited::Lease(lease.clone()), holder.into_iter().collect(), false);
-                self.waits.by_waiter.insert(actor.into(), wait);
+                self.by_waiter.insert(actor.into(), wait);
             }
             // It leaves the queue without the lock, and the actors behind it move up.
             Event::EngineRefused { refusal: Refusal::LockTimeout, .. } => {
-                let front = self.waits.by_waiter.remove(actor).map(|(_, front, _)| front).unwrap_or_default();
-                for (waiter, (_, by, _)) in &mut self.waits.by_waiter {
+                let front = self.by_waiter.remove(actor).map(|(_, front, _)| front).unwrap_or_default();
+                for (waiter, (_, by, _)) in &mut self.by_waiter {
                     let before = by.len();
                     by.retain(|other| other != actor);
                     if by.is_empty() && before > 0 {
@@ -204,9 +188,9 @@ impl FoldedRun {
                 }
             }
             event => {
-                self.waits.by_waiter.remove(actor);
+                self.by_waiter.remove(actor);
                 if matches!(event, Event::EngineRefused { refusal: Refusal::Deadlock, .. }) {
-                    self.waits.victim = Some(actor.into());
+                    self.victim = Some(actor.into());
                 }
             }
         }
@@ -217,6 +201,7 @@ impl FoldedRun {
 mod tests {
     use super::*;
     use crate::journal::event::RowRef;
+    use crate::view::fold::FoldedRun;
 
     fn entry(seq: u64, actor: &str, event: Event) -> Entry {
         Entry {
@@ -245,11 +230,11 @@ mod tests {
     }
 
     fn of(events: Vec<(&str, Event)>) -> Waits {
-        let mut stage = FoldedRun::default();
+        let mut folded = FoldedRun::default();
         for (index, (actor, event)) in events.into_iter().enumerate() {
-            stage.see_wait(actor, &entry(index as u64 + 1, actor, event));
+            folded.see(&entry(index as u64 + 1, actor, event));
         }
-        stage.waits
+        folded.waits
     }
 
     fn arrows(waits: &Waits) -> Vec<String> {
@@ -257,18 +242,13 @@ mod tests {
     }
 
     #[test]
-    fn late_wait_starts_early_and_changes_holder() {
-        let mut stage = FoldedRun { has_one_lock: true, ..FoldedRun::default() };
-        ["a", "b", "c"]
-            .into_iter()
-            .for_each(|actor| stage.add_lane(actor, crate::view::fold::LaneKind::Actor));
+    fn wait_passes_to_the_next_holder() {
+        let mut folded = FoldedRun { has_one_lock: true, ..FoldedRun::default() };
         let blocked = Event::Blocked { lock: Lock::Database, by: vec!["a".into()] };
-        stage.see(&Entry { began_us: Some(2), ..entry(30, "b", blocked) });
-        stage.see(&entry(31, "a", Event::Committed));
-        stage.see(&entry(32, "c", Event::TransactionBegan { mode: "immediate".into() }));
-        let wait = &stage.lanes[1].spans[0];
-        assert!(wait.from_us == 2 && wait.label.ends_with("behind a and others"), "{wait:?}");
-        assert_eq!(arrows(&stage.waits), ["b > c"]);
+        folded.see(&entry(30, "b", blocked));
+        folded.see(&entry(31, "a", Event::Committed));
+        folded.see(&entry(32, "c", Event::TransactionBegan { mode: "immediate".into() }));
+        assert_eq!(arrows(&folded.waits), ["b > c"]);
     }
 
     #[test]
@@ -296,12 +276,11 @@ mod tests {
     fn refused_lease_waits_for_its_holder() {
         let granted = Event::LeaseGranted { lease: "x".into(), token: 1, until_us: None };
         let refused = Event::LeaseRefused { lease: "x".into(), no_majority: None };
-        let mut stage = FoldedRun::default();
-        ["a", "b"].iter().for_each(|name| stage.add_lane(name, super::super::LaneKind::Actor));
+        let mut folded = FoldedRun::default();
         for (index, (actor, event)) in [("a", granted), ("b", refused)].into_iter().enumerate() {
-            stage.see(&entry(index as u64 + 1, actor, event));
+            folded.see(&entry(index as u64 + 1, actor, event));
         }
-        assert_eq!(arrows(&stage.waits), ["b > a"]);
+        assert_eq!(arrows(&folded.waits), ["b > a"]);
         let released = Event::LeaseReleased(crate::journal::event::LeaseReleased {
             lease: "x".into(),
             token: 1,
@@ -309,8 +288,8 @@ mod tests {
             no_majority: None,
             freed: None,
         });
-        stage.see(&entry(3, "a", released));
-        assert!(stage.waits.arrows().is_empty());
+        folded.see(&entry(3, "a", released));
+        assert!(folded.waits.arrows().is_empty());
     }
 
     #[test]

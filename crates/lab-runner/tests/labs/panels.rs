@@ -1,9 +1,9 @@
-//! Tests that diagrams, tables and metrics agree with the journal.
+//! Tests that the waits, the outbox, the tables and the metrics agree with the journal.
 
 use std::sync::Arc;
 
 use model::journal::event::{Entry, Event};
-use model::view::fold::{ActorActivity, FoldedRun, OutboxRowStatus, SpanKind};
+use model::view::fold::{FoldedRun, OutboxRowStatus};
 use model::view::tables::Tables;
 
 use crate::harness::{open_lab, run_at, verdict};
@@ -25,23 +25,21 @@ fn standings(entries: &[Entry]) -> Vec<OutboxRowStatus> {
 
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
-async fn wait_span_ends_with_the_read() {
+async fn wait_ends_with_the_read() {
     let entries = played("concurrency?strategy=row-lock&buyers=5&quantity=5&engine.store=postgres").await;
     assert!(entries.iter().any(|entry| matches!(entry.event, Event::Queued { .. })));
     for read in entries.iter().filter(|entry| matches!(entry.event, Event::Read { .. })) {
-        let stage = FoldedRun::of(up_to(&entries, |entry| entry.seq == read.seq));
-        let lane = read.actor.as_deref().and_then(|actor| stage.lane(actor)).expect("its lane");
-        let mut waits = stage.lanes[lane].spans.iter().filter(|span| span.kind == SpanKind::Wait);
-        assert!(waits.all(|wait| wait.to_seq.is_some()), "at {}", read.seq);
+        let folded = FoldedRun::of(up_to(&entries, |entry| entry.seq == read.seq));
+        assert_eq!(folded.waits.of(read.actor.as_deref().expect("a buyer")), None, "at {}", read.seq);
     }
 }
 
 #[tokio::test]
-async fn unanswered_call_ends_the_consumers_span() {
+async fn unanswered_charge_counts_once_under_its_key() {
     let entries = played("duplicates?strategy=idempotency-key&effect=1&lost-answer=consumer-1/call#1").await;
-    let stage = FoldedRun::of(entries.iter());
-    let spans = &stage.lanes[stage.lane("consumer-1").expect("a consumer")].spans;
-    assert!(spans.len() > 1 && spans.iter().all(|span| span.to_seq.is_some()), "{spans:?}");
+    let unanswered = up_to(&entries, |entry| matches!(entry.event, Event::NoAnswer(_)));
+    let answered = up_to(&entries, |entry| matches!(entry.event, Event::CallAnswered { .. }));
+    assert_eq!([unanswered, answered, &entries].map(|entries| FoldedRun::of(entries).charges()), [1, 1, 1]);
 }
 
 #[tokio::test]
@@ -68,18 +66,6 @@ async fn logged_row_is_sent_once_the_slot_advances() {
 }
 
 #[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
-async fn outbox_lane_falls_when_the_slot_advances() {
-    let entries = played("outbox?strategy=outbox-cdc&engine.store=postgres").await;
-    let mut stage = FoldedRun::default();
-    let moved =
-        up_to(&entries, |entry| entry.step.as_deref() == Some("advance#1") && entry.operation.is_some());
-    moved.iter().for_each(|entry| stage.see(entry));
-    let levels = &stage.lanes[stage.lane("outbox").expect("a lane")].levels;
-    assert_eq!(levels.last().map(|level| level.amount), Some(0));
-}
-
-#[tokio::test]
 async fn repeated_sale_shows_before_the_final_read() {
     let entries =
         played("concurrency?strategy=single-writer&buyers=2&quantity=3&crash=consumer-1/ack#1").await;
@@ -103,47 +89,12 @@ async fn rolled_back_id_is_not_counted() {
     assert_eq!(verdict(&entries).metrics.remembered, 1);
 }
 
-/// Returns the named lane's level after these entries.
-fn level(entries: &[Entry], name: &str) -> i64 {
-    let stage = FoldedRun::of(entries);
-    stage.lanes[stage.lane(name).expect("its lane")].levels.last().map_or(0, |level| level.amount)
-}
-
 #[tokio::test]
 #[ignore = "needs PostgreSQL: ./dev test"]
-async fn unconfirmed_commit_is_drawn_once_read() {
+async fn unconfirmed_commit_shows_in_the_outbox_once_read() {
     let entries =
         played("outbox?strategy=outbox-polling&engine.store=postgres&lost-answer=service-1/commit#1").await;
     let found = up_to(&entries, |entry| matches!(entry.event, Event::Claimed { .. }));
-    assert_eq!(["orders", "outbox"].map(|name| level(found, name)), [1, 1]);
-    assert_eq!(["orders", "outbox", "shipments"].map(|name| level(&entries, name)), [1, 0, 1]);
-}
-
-#[tokio::test]
-#[ignore = "needs PostgreSQL: ./dev test"]
-async fn unconfirmed_charge_is_drawn_at_the_end() {
-    let entries =
-        played("duplicates?strategy=none&engine.store=postgres&lost-answer=consumer-1/charge#1").await;
-    assert_eq!(level(&entries, "ledger"), 2);
-}
-
-#[tokio::test]
-async fn rolled_back_write_leaves_no_trace() {
-    let entries =
-        played("concurrency?scenario=transfer&strategy=transaction-only&crash=teller-1/write#2&tellers=1")
-            .await;
-    let crashed = up_to(&entries, |entry| matches!(entry.event, Event::Crashed));
-    assert_eq!(FoldedRun::of(crashed).rows, FoldedRun::of(&entries[..2]).rows);
-}
-
-#[tokio::test]
-async fn replay_shows_a_pause_before_its_entry() {
-    let order = "schedule=recorded&choices=buyer-1/acquire#1";
-    let entries =
-        played(&format!("concurrency?strategy=distributed-lock&pause=buyer-1/write#1&{order}")).await;
-    let mut stage = FoldedRun::of(entries.iter()).emptied();
-    up_to(&entries, |entry| matches!(entry.event, Event::Wrote { .. }))
-        .iter()
-        .for_each(|entry| stage.see(entry));
-    assert_eq!(stage.doing(stage.lane("buyer-1").expect("a buyer")).0, ActorActivity::Stands);
+    assert_eq!(FoldedRun::of(found).outbox.depth(), 1);
+    assert_eq!(standings(&entries), [OutboxRowStatus::Sent]);
 }
