@@ -173,10 +173,10 @@ impl<'a> Drawn<'a> {
             StepKind::Crashed if step.process == Some(Process::Relay) => (2, "relay"),
             StepKind::Delayed | StepKind::Duplicated | StepKind::Held => (3, "network"),
             StepKind::PartitionAdded => (3, "broker"),
-            _ if let Some(index) = step.consumer => return (4, consumer(index)),
+            _ if let Some(index) = step.consumer => return (index.saturating_add(4), consumer(index)),
             // A replay into the view passes no consumer.
             StepKind::ReplayBegan | StepKind::Applied | StepKind::RepeatIgnored | StepKind::LateIgnored => {
-                (5, "replay")
+                (u8::MAX, "replay")
             }
             _ => (1, "order service"),
         };

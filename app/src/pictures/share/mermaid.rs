@@ -83,7 +83,7 @@ fn values(geometry: &Geometry<'_>, chip: Option<usize>) -> Vec<String> {
         let Some(at) = plateaus.iter().position(|plateau| plateau.chip == chip) else { continue };
         let mut note = format!("Note over {}: {}", level_id(index), name(plateaus[at].value));
         if let (Some(anomaly), true) = (&level.anomaly, at + 1 == plateaus.len()) {
-            let _ = write!(note, " \u{274c} {}", name(anomaly));
+            let _ = write!(note, " (wrong: {})", name(anomaly));
         }
         notes.push(note);
     }

@@ -71,7 +71,7 @@ sequenceDiagram
     Note over A2: [3] \u{26a1} crashes
     rect rgba(230, 90, 20, 0.2)
         A1-->>A2: [4] charges again
-        Note over V1: 98 \u{274c} charged twice
+        Note over V1: 98 (wrong: charged twice)
     end
 ```
 

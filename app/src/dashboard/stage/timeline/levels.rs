@@ -7,6 +7,7 @@ use super::{Drawn, Topic};
 use crate::dashboard::stage::picture::LAST_VERSION;
 use crate::dashboard::stage::sentences::EventName;
 use crate::dashboard::text::integrity::anomaly_label;
+use crate::dashboard::text::many;
 use crate::pictures::timeline::Level;
 
 pub(super) fn of(drawn: &Drawn<'_>) -> Vec<Level> {
@@ -39,7 +40,8 @@ fn count(drawn: &Drawn<'_>, name: &str, column: &str, is_counted: fn(&TraceStep)
 }
 
 fn shipments(drawn: &Drawn<'_>) -> Level {
-    let level = count(drawn, SHIPMENTS, "rows", |step| step.shipment.is_some());
+    let orders = format!("of {}", many(drawn.orders.len() as u64, "order", "orders"));
+    let level = count(drawn, SHIPMENTS, &orders, |step| step.shipment.is_some());
     marked(level, drawn, &[AnomalyKind::DoubleShipments, AnomalyKind::LostEvents])
 }
 

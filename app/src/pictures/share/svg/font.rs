@@ -107,12 +107,16 @@ impl Font {
     }
 }
 
-/// Splits at the last space that leaves at most `fitting` letters on the line, or else after that many.
+/// Leaves at most `fitting` letters on the line: up to a space, or else up to a part of a name, or else that many.
 fn split_line(letters: &[Letter], fitting: usize) -> (&[Letter], &[Letter]) {
     let last_space = letters[..=fitting].iter().rposition(|(character, _)| *character == ' ');
     match last_space {
         Some(at) if at > 0 => (&letters[..at], &letters[at + 1..]),
-        _ => letters.split_at(fitting),
+        _ => {
+            let joint =
+                letters[..fitting].iter().rposition(|(character, _)| matches!(character, '-' | '_' | '/'));
+            letters.split_at(joint.map_or(fitting, |at| at + 1))
+        }
     }
 }
 
