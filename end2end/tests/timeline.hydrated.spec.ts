@@ -69,15 +69,18 @@ test('a chip selects its entry, and the evidence is highlighted', async ({ lab, 
   await page.emulateMedia({ reducedMotion: 'reduce' });
   const run = await lab.api.finished(CLASSIC);
   await lab.open(`/runs/${run.id}?detail=all`);
-  const write = (await lab.api.journal(run.id)).find(({ event }) => event.type === 'wrote')!;
+  const journal = await lab.api.journal(run.id);
+  const write = journal.find(({ event }) => event.type === 'wrote')!;
   await chips(page).filter({ hasText: 'writes 0' }).first().click();
   await expect(page).toHaveURL(new RegExp(`=${write.seq}(&|$)`));
   await expect(chips(page).locator(':checked')).toHaveValue(String(write.seq));
   await lab.at('show-me-no-lost-update').click();
   const { evidence } = run.verdict!.judgements.find(({ invariant }) => invariant === 'no-lost-update')!;
   const highlighted = chips(page).and(page.locator('[data-highlighted]')).locator('input');
+  // The final read is evidence too, but no step of an actor.
+  const cited = journal.filter(({ seq, actor }) => actor && evidence!.some((item) => item.seq === seq));
   const seqs = () => highlighted.evaluateAll((inputs) => inputs.map((input) => Number(input.getAttribute('value'))));
-  await expect.poll(seqs).toEqual(evidence!.map(({ seq }) => seq).toSorted((one, other) => one - other));
+  await expect.poll(seqs).toEqual(cited.map(({ seq }) => seq));
 });
 
 test('a large run shows its cause, and then a window that follows the keys', async ({ lab, page }) => {

@@ -26,11 +26,15 @@ pub(crate) use self::journal_view::JournalTimeline;
 use self::labels::Run;
 use self::viewport::{Place, Viewport};
 use super::step_view::Line;
-use super::timeline::{Action, Asked, Band, Level, Moment, Playback, Selection, Timeline, TimelineView};
+use super::timeline::{
+    Action, Asked, Band, BandKind, Level, Moment, Playback, Selection, Timeline, TimelineView,
+};
 use crate::platform::reactive::piece;
 
 /// The invariant that forbids reading a write that is later rolled back.
 const NO_ABORTED_READ: &str = "no-aborted-read";
+/// The first grants of a lease are never folded, because a story about fencing needs them.
+const UNFOLDED_GRANTS_MAX: usize = 3;
 
 /// A run as it is drawn. The server computes this once for a recording.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,8 +63,8 @@ pub(crate) struct ChipDetails {
     /// The index of the step that sent what this one receives, or that this one undoes.
     source: Option<usize>,
     is_repeat: bool,
-    /// Whether the verdict cites one of its entries.
-    is_evidence: bool,
+    /// Whether the verdict cites one of its entries, or it frees the lease of another actor.
+    is_essential: bool,
     /// Whether one of its entries broke an invariant.
     is_cause: bool,
 }
@@ -160,8 +164,12 @@ impl RunPicture {
         let shown = self.steps_within(place.shown);
         let mut timeline = self.played(Playback { shown, asked: None, is_in_card });
         for (moment, step) in timeline.moments.iter_mut().zip(&self.steps) {
-            moment.is_pinned = step.is_evidence;
+            moment.is_pinned = step.is_essential;
             moment.entry = step.seqs.first().copied();
+        }
+        let grants = self.bands.iter().filter(|band| band.kind == BandKind::Lease && !band.begins_earlier);
+        for band in grants.take(UNFOLDED_GRANTS_MAX) {
+            timeline.moments[band.first].is_pinned = true;
         }
         timeline.selection = Some(Selection {
             selected: place.selected.and_then(|seq| self.step_of(seq)),

@@ -99,7 +99,7 @@ pub struct Moment {
     pub source: Option<usize>,
     /// It receives a message that was received before.
     pub is_repeat: bool,
-    /// It is never folded, because the verdict cites it.
+    /// It is never folded, because the run cannot be understood without it.
     pub(crate) is_pinned: bool,
     /// The sequence number of the journal entry that its chip selects.
     pub(crate) entry: Option<u64>,

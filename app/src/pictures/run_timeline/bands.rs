@@ -145,8 +145,7 @@ fn lease(run: &Run<'_>, chips: &[Chip<'_>], lane: usize, grant: &Entry) -> Vec<B
         return Vec::new();
     }
     let Some(mut held) = band(chips, lane, grant, last.flatten()) else { return Vec::new() };
-    held.label =
-        if run.has_fences() { format!("lease, token {token}") } else { "holds the lease".to_owned() };
+    held.label = if run.has_fences() { format!("lease, token {token}") } else { "lease held".to_owned() };
     match (until_us, end) {
         (Some(until_us), end) => {
             let latest_us = match end {

@@ -95,7 +95,8 @@ fn label(run: &Run<'_>, focus: &Focus, entry: &Entry) -> Option<Label> {
         return Some(labels::any_step(run, entry));
     }
     let is_left_out = match entry.event {
-        Event::InFlight(_) => !focus.has_network,
+        Event::InFlight(_) => focus.is_question,
+        Event::Claimed { .. } if step_name(entry) == "recover" => focus.is_question,
         _ if kind(run, entry) == Kind::Fault => false,
         _ => focus.omits(entry) || is_minor(run, entry),
     };
@@ -279,6 +280,8 @@ fn step(run: &Run<'_>, focus: &Focus, chip: &Chip<'_>, earlier: &[Chip<'_>]) -> 
     let source = undone.or_else(|| run.sender(received?));
     let broken = run.broken();
     let mut evidence = broken.iter().flat_map(|judgement| &judgement.evidence);
+    let frees_a_lease =
+        matches!(&chip.entries[0].event, Event::LeaseReleased(release) if release.freed.is_some());
     let told = || chip.entries.iter().take(DETAILS_MAX);
     let statements = told().flat_map(|entry| explaining_rows(&entry.sql));
     ChipDetails {
@@ -291,7 +294,7 @@ fn step(run: &Run<'_>, focus: &Focus, chip: &Chip<'_>, earlier: &[Chip<'_>]) -> 
         sql: statements.map(|fragments| fragments.into_iter().map(|(_, text)| text).collect()).collect(),
         source: source.and_then(|seq| earlier.iter().position(|chip| chip.has(seq))),
         is_repeat: received.is_some_and(|entry| run.is_redelivery(entry)),
-        is_evidence: evidence.any(|item| chip.has(item.seq)),
+        is_essential: frees_a_lease || evidence.any(|item| chip.has(item.seq)),
         is_cause: broken
             .iter()
             .any(|judgement| decisive(judgement, run.entries).is_some_and(|seq| chip.has(seq))),

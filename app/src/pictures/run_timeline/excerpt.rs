@@ -10,7 +10,7 @@ use super::labels::{LOOKAROUND_MAX, Run};
 use crate::ui::units::count;
 
 /// The entries of a window. Their labels fit a laptop's screen.
-const WINDOW_STEPS_MAX: usize = 16;
+const WINDOW_STEPS_MAX: usize = 12;
 /// The actors of a window.
 pub(super) const WINDOW_LANES_MAX: usize = 5;
 /// The steps of the same operation that are drawn before and after each entry of the evidence.

@@ -15,8 +15,8 @@ pub(crate) struct Focus {
     /// Steps that are drawn, although a picture usually leaves them out.
     with: Vec<String>,
     pub(super) emphasis: Option<Emphasis>,
-    /// Whether the network gets a lane for what it does to messages. In a lesson, that would give the answer away.
-    pub(super) has_network: bool,
+    /// A question draws the network's steps and a saga's recovery only if its lesson asks for them.
+    pub(super) is_question: bool,
     /// Entries that are drawn in any case, because the page points at them.
     pub(super) pinned: Vec<u64>,
     /// The only entries that may be drawn, in order, if the picture is an excerpt.
@@ -51,7 +51,7 @@ impl Focus {
         without: Vec::new(),
         with: Vec::new(),
         emphasis: None,
-        has_network: true,
+        is_question: false,
         pinned: Vec::new(),
         only: None,
         revealed: None,
@@ -61,7 +61,7 @@ impl Focus {
     pub fn of(picture: &Picture) -> Self {
         let Picture { before, after, with, without, about, .. } = picture.clone();
         let cut = before.map(Cut::Before).or(after.map(Cut::After));
-        Self { cut, without, with, emphasis: about, has_network: false, ..Self::WHOLE }
+        Self { cut, without, with, emphasis: about, is_question: true, ..Self::WHOLE }
     }
 
     #[cfg(test)]

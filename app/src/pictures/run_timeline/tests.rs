@@ -43,3 +43,16 @@ fn value_changes_only_with_the_commit() {
         assert_eq!(picture.levels.iter().any(|level| !level.changes.is_empty()), length > commit, "{length}");
     }
 }
+
+#[test]
+fn charge_has_the_number_of_its_payment() {
+    let mut journal = journal::Journal::of(1, model::spec::schedule::Schedule::Seeded);
+    for key in ["payment-3", "payment-4"] {
+        let row = serde_json::json!({ "table": "payments", "key": key });
+        journal.add(1, &serde_json::json!({ "type": "operation-began", "row": row, "quantity": 1 }));
+    }
+    let row = serde_json::json!({ "table": "ledger", "key": "payment-4-7-2" });
+    journal.add(1, &serde_json::json!({ "type": "stored", "row": row, "effect": "inserted", "now": {}, "committed": true }));
+    let picture = RunPicture::of(&journal.entries, &Focus::WHOLE, None);
+    assert_eq!(picture.steps[0].action, Action::Other("charges #4".to_owned()));
+}

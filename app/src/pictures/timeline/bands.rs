@@ -1,6 +1,6 @@
 //! Places the bands of a timeline: the stretches of a lane during which a lease, a pause or an outage lasts.
 
-use std::ops::RangeInclusive;
+use std::ops::{Range, RangeInclusive};
 
 use serde::{Deserialize, Serialize};
 
@@ -51,6 +51,8 @@ pub(crate) struct PlacedBand<'a> {
     pub chips: RangeInclusive<usize>,
     pub left: f64,
     pub right: f64,
+    /// Its extent on a phone, where each chip has a row.
+    pub(super) rows: Range<f64>,
     /// The band's ending, once the run is revealed that far.
     pub ending: Option<&'a str>,
 }
@@ -97,5 +99,8 @@ fn place_one<'a>(band: &'a Band, layout: &Layout) -> Option<PlacedBand<'a>> {
     }
     let ending = last.and(band.ending.as_deref());
     let chips = first..=last.unwrap_or(layout.chips.len() - 1);
-    Some(PlacedBand { band, chips, left, right, ending })
+    let is_fold = |chip: usize| layout.chips[chip].chip.look.is_fold();
+    let top = first as f64 + if band.begins_earlier && !is_fold(first) { 0.0 } else { 0.5 };
+    let bottom = *chips.end() as f64 + if last.is_some_and(is_fold) { 0.5 } else { 1.0 };
+    Some(PlacedBand { band, chips, left, right, rows: top..bottom, ending })
 }

@@ -116,6 +116,7 @@ fn chip(timeline: &Timeline, geometry: &Geometry<'_>, index: usize, is_selected:
     let id = (is_selected && timeline.is_unfinished).then_some(LATEST);
     let mut highlighted = timeline.selection.iter().flat_map(|selection| &selection.highlighted);
     let is_highlighted = highlighted.any(|moment| chip.moments.contains(moment));
+    let is_beside_band = geometry.bands.iter().any(|placed| placed.band.lane == chip.lane);
     let entry = timeline.moments[chip.moments.clone()].first().and_then(|moment| moment.entry);
     view! {
         <label
@@ -127,6 +128,7 @@ fn chip(timeline: &Timeline, geometry: &Geometry<'_>, index: usize, is_selected:
             data-look=look
             data-cause=chip.is_cause.then_some("true")
             data-highlighted=is_highlighted.then_some("true")
+            data-beside-band=is_beside_band.then_some("true")
             data-arrow=side
         >
             <input
@@ -144,7 +146,7 @@ fn chip(timeline: &Timeline, geometry: &Geometry<'_>, index: usize, is_selected:
 }
 
 fn band(timeline: &Timeline, placed: &PlacedBand<'_>) -> AnyView {
-    let PlacedBand { band, chips, left, right, ending } = placed;
+    let PlacedBand { band, left, right, rows, ending, .. } = placed;
     let kind = match band.kind {
         BandKind::Lease => "lease",
         BandKind::LeaseInDoubt => "lease-in-doubt",
@@ -156,8 +158,8 @@ fn band(timeline: &Timeline, placed: &PlacedBand<'_>) -> AnyView {
         placed.top(),
         placed.bottom(),
         band.lane,
-        *chips.start() as f64 + if band.begins_earlier { 0.0 } else { 0.5 },
-        chips.end() + 1,
+        rows.start,
+        rows.end,
     );
     let actor = timeline.lanes.get(band.lane).cloned().unwrap_or_default();
     // A screen reader does not see the lane on which the band lies.

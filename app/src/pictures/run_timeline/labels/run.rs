@@ -297,7 +297,11 @@ impl<'a> Run<'a> {
 
     /// The number of the order or payment that an id begins with, if the run has several: `#2`.
     pub(super) fn key_number(&self, id: &str) -> String {
-        let number = subject(id).rsplit('-').next().filter(|_| !self.has_one_key);
+        if self.has_one_key {
+            return String::new();
+        }
+        // A key such as `payment-4-7-2` goes on with the message's offset and delivery.
+        let number = subject(id).split('-').find(|part| part.parse::<u64>().is_ok());
         number.map(|number| format!("#{number}")).unwrap_or_default()
     }
 

@@ -7,7 +7,7 @@ use model::journal::event::{
 use model::journal::manual::InFlightActionKind;
 use model::spec::names::{
     BUFFER, CANCELLED, CONFIRMED, DECLINED, INBOX, LEDGER, ORDERS, OUTBOX, PARCELS, PAYMENTS, RESERVATIONS,
-    SAGAS, SHIPMENTS, SOURCE, STAMP, STOCK, TAKEN, VIEW,
+    SAGAS, SHIPMENTS, SOURCE, STAMP, STOCK, TAKEN, TEST, VIEW,
 };
 
 use super::{Label, Run, levels, number, step_name, text};
@@ -53,6 +53,9 @@ fn of_database(run: &Run<'_>, entry: &Entry) -> Option<Label> {
         Event::Found { rows, .. } => Label::new("finds", count(rows.len() as u64, "row", "rows")),
         Event::Wrote { row, now, basis: Basis::Statement, .. } if row.table == STOCK => {
             Label::new("subtracts,", format!("leaving {}", now.amount))
+        }
+        Event::Wrote { row, now, overwrote, .. } if row.table == TEST && overwrote.is_empty() => {
+            Label::new(value("inserts", row, now.amount), "")
         }
         Event::Wrote { row, now, .. } => Label::new(value("writes", row, now.amount), condition(run, entry)),
         Event::Conflict { .. } => Label::new("conflict", "0 rows changed"),
@@ -249,6 +252,8 @@ fn of_fault(run: &Run<'_>, entry: &Entry) -> Option<Label> {
             "" => Label::new("crashes", ""),
             "remember" => Label::new("crashes", "before saving ID"),
             "publish" => Label::new("crashes", "before send"),
+            "pay" => Label::new("crashes", "before charge"),
+            "return" => Label::new("crashes", "before reply"),
             step => Label::new("crashes", format!("before {step}")),
         },
         Event::Vanished => Label::new("machine", "goes down"),

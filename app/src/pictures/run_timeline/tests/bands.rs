@@ -51,8 +51,8 @@ fn lease_expires_during_the_pause_and_before_the_late_write() {
     assert_eq!(
         bands(&timeline),
         [
-            "buyer-1 holds the lease: buyer-1 gets lease .. buyer-1 pauses past its lease expired",
-            "buyer-2 holds the lease: buyer-2 gets lease .. buyer-2 writes 0",
+            "buyer-1 lease held: buyer-1 gets lease .. buyer-1 pauses past its lease expired",
+            "buyer-2 lease held: buyer-2 gets lease .. buyer-2 writes 0",
             "buyer-1 paused: buyer-1 pauses past its lease .. buyer-2 writes 0",
         ]
     );
@@ -64,7 +64,7 @@ fn lease_expires_during_the_pause_and_before_the_late_write() {
 fn band_ends_with_the_steps_that_are_revealed() {
     let picture = whole(&paused_holder(Some(LEASE_US)));
     let timeline = picture.played(Playback { shown: 2, asked: None, is_in_card: true });
-    assert_eq!(bands(&timeline), ["buyer-1 holds the lease: buyer-1 gets lease .. buyer-1 reads 1"]);
+    assert_eq!(bands(&timeline), ["buyer-1 lease held: buyer-1 gets lease .. buyer-1 reads 1"]);
 }
 
 #[test]
@@ -77,7 +77,7 @@ fn lease_outlives_its_crashed_holder_until_it_expires() {
     journal.grant(2, 2, Some(LEASE_US));
     assert_eq!(
         bands(&whole(&journal).timeline())[0],
-        "buyer-1 holds the lease: buyer-1 gets lease .. buyer-2 lease refused expired"
+        "buyer-1 lease held: buyer-1 gets lease .. buyer-2 lease refused expired"
     );
 }
 
@@ -91,7 +91,7 @@ fn session_lease_is_in_doubt_after_a_pause() {
     assert_eq!(
         bands(&whole(&journal).timeline()),
         [
-            "buyer-1 holds the lease: buyer-1 gets lease .. buyer-1 pauses for 1 ms",
+            "buyer-1 lease held: buyer-1 gets lease .. buyer-1 pauses for 1 ms",
             "buyer-1 may have expired: buyer-1 writes 0 .. buyer-1 writes 0 expired",
         ]
     );
@@ -106,7 +106,7 @@ fn grant_that_is_recorded_before_the_release_is_no_expiry() {
     journal.release(1, 1, true);
     assert_eq!(
         bands(&whole(&journal).timeline())[0],
-        "buyer-1 holds the lease: buyer-1 gets lease .. buyer-1 writes 0"
+        "buyer-1 lease held: buyer-1 gets lease .. buyer-1 writes 0"
     );
 }
 

@@ -54,7 +54,7 @@ fn cause_that_is_not_loaded_is_not_guessed() {
     assert_eq!(
         picture.omission.as_deref(),
         Some(
-            "Only the steps from entry 3 to 18 are drawn. The run has more than 1000 entries. The cause is in a later part."
+            "Only the steps from entry 3 to 14 are drawn. The run has more than 1000 entries. The cause is in a later part."
         )
     );
 }
@@ -73,9 +73,9 @@ fn window_moves_only_at_its_edges() {
     let journal = Journal::of_purchases(2, 1_000);
     let mut viewport = Viewport::default();
     let first = seqs(&draw(&mut viewport, &journal, &selecting(500)));
-    assert_eq!(first, Vec::from_iter(492..=507));
-    assert_eq!(seqs(&draw(&mut viewport, &journal, &selecting(506))), first);
-    assert_eq!(seqs(&draw(&mut viewport, &journal, &selecting(507))), Vec::from_iter(499..=514));
+    assert_eq!(first, Vec::from_iter(494..=505));
+    assert_eq!(seqs(&draw(&mut viewport, &journal, &selecting(504))), first);
+    assert_eq!(seqs(&draw(&mut viewport, &journal, &selecting(505))), Vec::from_iter(499..=510));
 }
 
 #[test]
