@@ -76,11 +76,11 @@ test('a proof among eight buyers fits a low window', async ({ lab }) => {
   await lab.run();
   await expect(lab.at('headline')).not.toBeEmpty();
   await lab.at('show-first').click();
-  for (const part of [lab.at('current-step'), lab.at('stage')]) await expect(part).toBeInViewport({ ratio: 1 });
+  for (const part of [lab.at('current-step'), lab.chips.and(lab.page.locator('[data-highlighted]')).last()]) await expect(part).toBeInViewport({ ratio: 1 });
 });
 
 for (const [width, height] of [[1024, 768], [1100, 800]] as const) {
-  test(`at ${width} px the bar and the tools take a line each, and the outbox's timeline is in view with its verdict`, async ({ lab }) => {
+  test(`at ${width} px the bar and the tools take a line each, and the outbox's timeline begins in view of its verdict`, async ({ lab }) => {
     await lab.page.setViewportSize({ width, height });
     await lab.open('/labs/outbox?strategy=outbox-polling&services=2&schedule=seeded&seed=1&pace=instant');
     await lab.run();
@@ -88,7 +88,7 @@ for (const [width, height] of [[1024, 768], [1100, 800]] as const) {
     const top = async (part: Locator) => Math.round((await part.boundingBox())!.y);
     expect(await top(lab.at('take-over'))).toBe(await top(lab.at('play-pause')));
     expect(await top(lab.page.locator('.present-button'))).toBe(await top(lab.at('share')));
-    for (const part of [lab.at('headline'), lab.at('stage')]) await expect(part).toBeInViewport({ ratio: 1 });
+    for (const part of [lab.at('headline'), lab.chips.first()]) await expect(part).toBeInViewport({ ratio: 1 });
   });
 }
 

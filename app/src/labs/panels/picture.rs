@@ -56,8 +56,9 @@ pub fn PicturePanel(
         }
     });
     effect(move || {
-        if let Some(seq) = replay.lit.with(|lit| lit.last().copied()) {
-            request_animation_frame(move || scroll_to_step(seq));
+        let evidence = replay.lit.get();
+        if !evidence.is_empty() {
+            request_animation_frame(move || scroll_to_latest(&evidence));
         }
     });
     let is_empty = move || replay.count.get() == 0 && !manual.is_replaced();
@@ -126,10 +127,10 @@ fn timeline(replay: Replay, catalog: CatalogHandle) -> AnyView {
 }
 
 /// On a phone the timeline is higher than the screen, so the page follows the evidence.
-fn scroll_to_step(seq: u64) {
-    let Ok(Some(step)) = document().query_selector(&format!("#{PANEL} .run-timeline [value='{seq}']")) else {
-        return;
-    };
+fn scroll_to_latest(evidence: &[u64]) {
+    let chip_of = |seq| document().query_selector(&format!("#{PANEL} .run-timeline [value='{seq}']")).ok()?;
+    // The final read of the tables is evidence too, and has no chip.
+    let Some(step) = evidence.iter().rev().find_map(chip_of) else { return };
     let options = web_sys::ScrollIntoViewOptions::new();
     options.set_block(web_sys::ScrollLogicalPosition::Nearest);
     step.scroll_into_view_with_scroll_into_view_options(&options);
