@@ -55,6 +55,7 @@ test('the address shows the same in another browser, run and picture and all', a
 
 test("a run's own page shows the run, and leads back to the workbench with its spec", async ({ lab }) => {
   const run = await lab.breaks();
+  await lab.at('section-save').click();
   await lab.at('run-link').click();
   await expect(lab.page).toHaveURL(new RegExp(`/runs/${run.id}$`));
   await lab.isAwake();
@@ -72,14 +73,15 @@ test('the address leads to the moment, the entry and the picture that are looked
   const history = await lab.page.evaluate(() => window.history.length);
   await lab.page.keyboard.press('m');
   for (let step = 0; step < 5; step += 1) await lab.page.keyboard.press('ArrowLeft');
+  await lab.at('section-steps').click();
   await lab.at('entry-3').click();
   const query = `shown=${run.entries - 5}&picked=3&picture=code`;
   await expect(lab.page).toHaveURL(`/runs/${run.id}?${query}`);
   expect(await lab.page.evaluate(() => window.history.length), 'no step is one of the history').toBe(history);
   await lab.open(`/runs/${run.id}?${query}&present=1`);
-  await expect(lab.at('view-1')).toHaveAttribute('aria-pressed', 'true');
+  await expect(lab.at('view-3')).toHaveAttribute('aria-pressed', 'true');
   await expect(lab.at('scrubber')).toHaveJSProperty('value', '3');
-  await expect(lab.page.locator('.diagram-caption')).toHaveText(/^Entry 3: /);
+  await expect(lab.at('current-step')).toHaveText(/^Entry 3: /);
   await expect(lab.at('entries')).toBeHidden();
   await lab.page.keyboard.press('Escape');
   await expect(lab.page).toHaveURL(`/runs/${run.id}?shown=${run.entries - 5}&picture=code`);
@@ -94,10 +96,10 @@ test('an address that asks for the map opens the timeline', async ({ lab }) => {
 
 test('a run is pinned on its own page, and still is when the page is read again', async ({ lab }) => {
   const run = await lab.breaks();
-  await lab.open(`/runs/${run.id}`);
+  await lab.open(`/runs/${run.id}?section=save`);
   await lab.at('pin').click();
   await expect(lab.at('pin')).toHaveAttribute('aria-pressed', 'true');
-  await lab.open(`/runs/${run.id}`);
+  await lab.open(`/runs/${run.id}?section=save`);
   await expect(lab.at('pin')).toHaveAttribute('aria-pressed', 'true');
   await lab.at('pin').click();
   await expect(lab.at('pin')).toHaveAttribute('aria-pressed', 'false');

@@ -7,7 +7,7 @@ import { WORDING } from './wording.js';
 
 test('a run is saved as one file that shows verdict, picture and SQL without a server', async ({ lab, context }) => {
   await lab.breaks();
-  await lab.open(`/runs/${lab.runId()}?detail=all`);
+  await lab.open(`/runs/${lab.runId()}?section=save`);
   const waiting = lab.page.waitForEvent('download');
   await lab.at('export').click();
   const download = await waiting;
@@ -25,7 +25,7 @@ test('a run is saved as one file that shows verdict, picture and SQL without a s
 
 test('a run is saved as steps for the shells of its own database', async ({ lab }) => {
   await lab.breaks();
-  await lab.open(`/runs/${lab.runId()}?detail=all`);
+  await lab.open(`/runs/${lab.runId()}?section=save`);
   const waiting = lab.page.waitForEvent('download');
   await expect(lab.at('export-steps')).toHaveText(WORDING.sqliteSteps);
   await lab.at('export-steps').click();

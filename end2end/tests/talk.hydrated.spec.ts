@@ -36,13 +36,13 @@ test('a screen that follows sees the same moment, the same entry and the same pi
   const screen = await context.newPage();
   await screen.goto('/follow');
   await expect(screen.locator('[data-run-state]')).toHaveAttribute('data-run-state', 'finished');
-  const caption = (page: typeof screen) => page.locator('.diagram-caption');
+  const caption = (page: typeof screen) => page.getByTestId('current-step');
   await lab.page.keyboard.press('ArrowLeft');
   await lab.page.keyboard.press('ArrowLeft');
   await expect(caption(lab.page)).toHaveText(/^Entry \d+/);
   await expect(caption(screen)).toHaveText((await caption(lab.page).textContent()) ?? '');
   await lab.page.keyboard.press('m');
-  await expect(screen.getByTestId('view-1')).toHaveAttribute('aria-pressed', 'true');
+  await expect(screen.getByTestId('view-3')).toHaveAttribute('aria-pressed', 'true');
 });
 
 test('a screen that follows shows runs side by side', async ({ lab, context }) => {

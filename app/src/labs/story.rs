@@ -15,7 +15,7 @@ use model::spec::Spec;
 use model::spec::catalog::Catalog;
 use serde::{Deserialize, Serialize};
 
-pub use self::reasons::{Reasons, UNTESTED};
+pub use self::reasons::{Reasons, SplitCause, UNTESTED};
 pub use self::verdict::{headline, sqlite_caveat, unjudged, values};
 use self::wrong_rows::Table;
 use super::state::replay::Replay;
@@ -28,6 +28,10 @@ const NO_VERDICT: &str = "No verdict";
 const INTERRUPTED: &str =
     "The run was interrupted. It can show that an invariant broke, but not that one holds.";
 const UNFINISHED: &str = "The run has not finished, so its invariants are not checked.";
+/// The roles of a journal's engines, in the order in which a story names them.
+const ENGINE_ROLES: [&str; 4] = ["store", "locks", "provider", "broker"];
+/// The scenario whose invariants are about what transactions saw, and not about the rows that they left.
+const ISOLATION_ANOMALIES: &str = "anomalies";
 
 /// Everything in a run's story but its picture. A recording carries this to the browser, which has no explainer.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -54,7 +58,8 @@ impl Findings {
     pub fn of(entries: &[Entry], verdict: Option<&Verdict>, reasons: Reasons, catalog: &Catalog) -> Self {
         let mut findings = Self { headline: NO_VERDICT.to_owned(), ..Self::default() };
         let Some(header) = header_of(entries) else { return findings };
-        findings.engines = header.engines.values().cloned().collect();
+        findings.engines =
+            ENGINE_ROLES.iter().filter_map(|role| header.engines.get(*role).cloned()).collect();
         findings.notes.push(subject(&header.spec, catalog));
         if entries.iter().any(|entry| matches!(entry.event, Event::Interrupted { .. })) {
             findings.notes.push(INTERRUPTED.to_owned());
@@ -67,7 +72,9 @@ impl Findings {
         findings.values = values(verdict, &header.spec);
         if verdict.is_broken() {
             findings.result = RunResult::Broken;
-            findings.wrong_rows = wrong_rows::of(entries, verdict);
+            if header.spec.scenario != ISOLATION_ANOMALIES {
+                findings.wrong_rows = wrong_rows::of(entries, verdict);
+            }
         } else if verdict.holds() {
             findings.result = RunResult::Holds;
             // A lucky run would otherwise look like a fix, so this is no small print.

@@ -172,8 +172,7 @@ pub fn outsider(of: &Strategy) -> Option<&'static Strategy> {
     fitting.filter_map(|name| find(of.scenario, name)).next()
 }
 
-/// The most units in a run with a row for each unit. Each unit is a lane in the diagram, and products have
-/// the same limit.
+/// The most units in a run with a row for each unit. Products have the same limit.
 pub(crate) const UNITS_MAX: u64 = 100;
 
 impl Strategy {

@@ -68,7 +68,7 @@ pub struct Explanation {
 }
 
 impl Explanation {
-    /// The protections that a diagram marks. There are none beside a violation or a caveat, where they would suggest
+    /// The protections that took effect. There are none beside a violation or a caveat, where they would suggest
     /// success.
     pub fn saves(&self) -> impl Iterator<Item = &ProtectionMarker> {
         let is_in_doubt = |sentence: &Sentence| {
@@ -151,12 +151,12 @@ pub struct Sentence {
     /// Totals over the whole run that the sentence mentions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub counts: Vec<Count>,
-    /// For a protection: its marker in the diagram.
+    /// For a protection: the entry at which it took effect.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub saved: Option<ProtectionMarker>,
 }
 
-/// The entry at which a protection took effect, for a diagram to mark.
+/// The entry at which a protection took effect.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
 #[cfg_attr(feature = "schema", schemars(rename = "Saved"))]

@@ -67,9 +67,9 @@ async fn show(
     let format_name = query.name("as", &FORMATS);
     query.end()?;
     let run = runs::find(&state, id).await?;
-    let explanation = explanation::of(&state.lab, &run).await?.ok_or(ApiError::NotOver(run.id))?;
+    let explanation = explanation::of(&state.lab, &run).await?.ok_or(ApiError::NotOver(run.id.clone()))?;
     Ok(if format_name == "html" {
-        Html(html(&explanation)).into_response()
+        Html(html(&explanation, run.verdict.as_ref())).into_response()
     } else {
         Json(explanation).into_response()
     })

@@ -78,7 +78,8 @@ async fn run(lab: &LabRunner, id: &str) -> Result<Vec<EmbeddedRun>, Error> {
 async fn run_with_explanation(lab: &LabRunner, id: &str) -> Result<Vec<EmbeddedRun>, Error> {
     let mut found = run(lab, id).await?;
     for shown in found.iter_mut().filter(|shown| shown.run.entries <= INLINE_EXPLANATION_ENTRIES_MAX) {
-        shown.explanation = explanation::of(lab, &shown.run).await?.as_ref().map(html);
+        let explanation = explanation::of(lab, &shown.run).await?;
+        shown.explanation = explanation.map(|explanation| html(&explanation, shown.run.verdict.as_ref()));
     }
     Ok(found)
 }

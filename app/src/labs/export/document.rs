@@ -8,6 +8,8 @@ use crate::pictures::sentence;
 use crate::pictures::sql::filled;
 use crate::platform::reactive::Each;
 use crate::ui::{labels, units};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD as BASE64;
 use leptos::prelude::*;
 use model::explanation::Explanation;
 use model::journal::event::Entry;
@@ -25,7 +27,15 @@ const TIME_REAL: &str = "Times are measured.";
 const STYLE: &str =
     concat!(include_str!("../../../../style/tokens.css"), include_str!("../../../../style/export.css"),);
 /// The content security policy: the document fetches nothing and runs no script, wherever it is opened.
-const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'";
+const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; font-src data:";
+/// The fonts for which the picture's lines are broken. In a wider font, they would overflow their boxes.
+const FONTS: [(&str, &[u8]); 2] = [
+    (
+        "Atkinson Hyperlegible Next",
+        include_bytes!("../../../../public/fonts/atkinson-hyperlegible-next.woff2"),
+    ),
+    ("JetBrains Mono", include_bytes!("../../../../public/fonts/jetbrains-mono.woff2")),
+];
 
 /// Renders the document. `entries` is the journal, or its first [`ENTRIES_MAX`] entries.
 pub fn document(
@@ -65,6 +75,7 @@ fn page(
                 <meta name="color-scheme" content="light dark" />
                 <title>{labels::titled(&title)}</title>
                 <style inner_html=STYLE></style>
+                <style inner_html=font_faces()></style>
             </head>
             <body>
                 <h1>{title.clone()}</h1>
@@ -83,6 +94,14 @@ fn page(
             </body>
         </html>
     }
+}
+
+fn font_faces() -> String {
+    let face = |(family, font): (&str, &[u8])| {
+        let source = format!("url(data:font/woff2;base64,{})", BASE64.encode(font));
+        format!("@font-face {{ font-family: \"{family}\"; font-weight: 200 800; src: {source}; }}")
+    };
+    FONTS.map(face).join("\n")
 }
 
 fn judgement_list(verdict: &Verdict, catalog: &Catalog) -> AnyView {
@@ -216,7 +235,7 @@ mod tests {
         }
         assert_eq!(html.matches("It had not read that write.").count(), 1, "the write that loses another");
         assert_eq!(html.matches("<svg").count(), 1, "the run is drawn once");
-        let html = html.replace("xmlns=\"http://www.w3.org/2000/svg\"", "");
+        let html = html.replace("xmlns=\"http://www.w3.org/2000/svg\"", "").replace("url(data:", "");
         assert!(!html.contains("<script") && !html.contains("http://") && !html.contains("url("), "{html}");
     }
 }

@@ -8,7 +8,7 @@ use crate::labs::story::Reasons;
 /// The attribute that holds the entry number of a reference in the explanation.
 pub const SEQ: &str = "data-seq";
 /// Separates the parts of the explanation: first sentence, full text, suggested runs, invariants that held by chance,
-/// protections, the reasons of its story, and each violated invariant's name and cause.
+/// the reasons of its story, and each violated invariant's name and cause.
 pub const BREAK: &str = "<!--all-->";
 
 /// One part of the explanation (tracked).
@@ -18,7 +18,7 @@ pub fn part(replay: Replay, index: usize) -> Option<String> {
 
 /// The cause, the fix and the caveats of the run's story, once the explanation has arrived (tracked).
 pub fn reasons(replay: Replay) -> Option<Reasons> {
-    serde_json::from_str(&part(replay, 5)?).ok()
+    serde_json::from_str(&part(replay, 4)?).ok()
 }
 
 /// The entries that the first sentence cites (tracked).

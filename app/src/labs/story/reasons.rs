@@ -43,9 +43,12 @@ impl Reasons {
 
     /// Takes from each cause the finding that it begins with, which a story has below its headline.
     pub(super) fn without_repeating(mut self, verdict: &Verdict) -> Self {
-        for judgement in ruled(verdict, Ruling::Broken) {
-            self.causes = self.causes.iter().filter_map(|cause| without(cause, &judgement.found)).collect();
-        }
+        let shorten = |cause: &String| match SplitCause::of(cause, verdict) {
+            None => Some(cause.clone()),
+            Some(SplitCause { steps: "", .. }) => None,
+            Some(SplitCause { anomaly, steps, .. }) => Some(format!("{anomaly}:{steps}")),
+        };
+        self.causes = self.causes.iter().filter_map(shorten).collect();
         self
     }
 }
@@ -64,18 +67,25 @@ fn doubt(explanation: &Explanation) -> Option<&'static str> {
     }
 }
 
-/// Turns `Lost update: FINDING [13]. STEPS` into `Lost update: STEPS`. Returns `None` if there are no steps, and any
-/// other text unchanged.
-fn without(cause: &str, finding: &str) -> Option<String> {
-    let is_citation = |letter: char| letter.is_ascii_digit() || " []".contains(letter);
-    let parts = cause.split_once(": ").and_then(|(anomaly, rest)| {
-        let steps = rest.strip_prefix(finding)?.trim_start_matches(is_citation).strip_prefix('.')?;
-        Some((anomaly, steps))
-    });
-    match parts {
-        None => Some(cause.to_owned()),
-        Some((_, "")) => None,
-        Some((anomaly, steps)) => Some(format!("{anomaly}:{steps}")),
+/// A cause that begins with its finding, as in `Lost update: 2 sold [13]. buyer-1 read 1 [5].`
+pub struct SplitCause<'a> {
+    /// The anomaly's name, without its colon.
+    pub anomaly: &'a str,
+    /// The finding, with its citation and its full stop.
+    pub finding: &'a str,
+    /// The sentences that follow, with their leading space. This may be empty.
+    pub steps: &'a str,
+}
+
+impl<'a> SplitCause<'a> {
+    /// Returns `None` unless the cause begins with exactly what was found for a broken invariant.
+    pub fn of(cause: &'a str, verdict: &Verdict) -> Option<Self> {
+        let is_citation = |letter: char| letter.is_ascii_digit() || " []".contains(letter);
+        let (anomaly, rest) = cause.split_once(": ")?;
+        let steps = ruled(verdict, Ruling::Broken).find_map(|judgement| {
+            rest.strip_prefix(&judgement.found)?.trim_start_matches(is_citation).strip_prefix('.')
+        })?;
+        Some(Self { anomaly, finding: &rest[..rest.len() - steps.len()], steps })
     }
 }
 

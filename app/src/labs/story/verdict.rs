@@ -4,6 +4,7 @@ use model::journal::verdict::{Judgement, Ruling, Verdict};
 use model::spec::Spec;
 use model::spec::catalog::{Catalog, Guarantee};
 
+use super::ISOLATION_ANOMALIES;
 use crate::ui::units::count;
 
 /// Names the broken invariants, or else the undecided ones: `Broken: No double charge`.
@@ -28,6 +29,10 @@ pub fn headline(verdict: &Verdict, catalog: &Catalog) -> String {
 
 /// What was found for the headline's invariants, and the failures that break none. It may be empty.
 pub fn values(verdict: &Verdict, spec: &Spec) -> String {
+    if verdict.holds() && spec.scenario == ISOLATION_ANOMALIES {
+        let failures = unjudged(verdict, spec).map(|failures| format!("; {failures}")).unwrap_or_default();
+        return format!("None of {} isolation anomalies occurred{failures}.", verdict.judgements.len());
+    }
     let judgements: Vec<&Judgement> = if verdict.is_broken() {
         ruled(verdict, Ruling::Broken).collect()
     } else if verdict.holds() {

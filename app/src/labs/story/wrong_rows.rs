@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::journal::event::{Entry, Event, Fields, RowRef};
+use model::journal::event::{Entry, Event, Fields, RowRef, Value};
 use model::journal::verdict::{Ruling, Verdict};
 use model::view::tables::{Tables, key_of};
 use serde::{Deserialize, Serialize};
@@ -25,8 +25,7 @@ impl Table {
             rows.iter().flat_map(|(_, fields)| fields.keys()).map(|name| name.as_str()).collect();
         let fields: Vec<&str> = fields.into_iter().filter(|name| Some(*name) != key).collect();
         let cells = |(row, values): &(&RowRef, &Fields)| {
-            let values =
-                fields.iter().map(|name| values.get(*name).map(ToString::to_string).unwrap_or_default());
+            let values = fields.iter().map(|name| values.get(*name).map(cell).unwrap_or_default());
             key.map(|_| row.key.to_string()).into_iter().chain(values).collect()
         };
         Self {
@@ -38,6 +37,14 @@ impl Table {
 
     pub fn shared(&self) -> WrongRows {
         WrongRows { table: self.name.clone(), columns: self.columns.clone(), rows: self.rows.clone() }
+    }
+}
+
+/// A value as a table shows it: a text has no quotes there.
+fn cell(value: &Value) -> String {
+    match value {
+        Value::Text(text) => text.to_string(),
+        other => other.to_string(),
     }
 }
 

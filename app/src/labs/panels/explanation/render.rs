@@ -4,9 +4,10 @@ use leptos::prelude::*;
 use model::explanation::{
     Counted, Explanation, GuaranteeCheck, GuaranteeOutcome, Sentence, SentenceKind, Suggestion,
 };
+use model::journal::verdict::Verdict;
 
 use crate::labs::state::draft::START_KEY;
-use crate::labs::story::{Reasons, UNTESTED};
+use crate::labs::story::{Reasons, SplitCause, UNTESTED};
 use crate::ui::icon::{Icon, Sign};
 use crate::ui::labels;
 
@@ -20,9 +21,9 @@ const STAGES: usize = 3;
 const PUNCTUATION: [char; 5] = ['.', ',', ';', ':', ')'];
 
 /// Renders the explanation as separated parts: the sentence above the timeline, the full text, the suggested runs for
-/// `next`, the invariants that held by chance, the protections, the [`Reasons`] of its story as JSON, and the name
+/// `next`, the invariants that held by chance, the [`Reasons`] of its story as JSON, and the name
 /// and cause of each further violation.
-pub fn html(explanation: &Explanation) -> String {
+pub fn html(explanation: &Explanation, verdict: Option<&Verdict>) -> String {
     // Views need a reactive owner even if nothing in them changes.
     Owner::new().with(|| {
         let first = headline(&explanation.why).map(|sentence| match sentence.kind {
@@ -37,6 +38,7 @@ pub fn html(explanation: &Explanation) -> String {
             // This appears below the statement that every invariant holds.
             SentenceKind::Caveat => but(&line(&sentence.text)),
             SentenceKind::Protection => every_stage(&explanation.why).unwrap_or_else(|| line(&sentence.text)),
+            SentenceKind::Cause => cause_line(&sentence.text, verdict),
             _ => line(&sentence.text),
         });
         let first: String =
@@ -48,20 +50,19 @@ pub fn html(explanation: &Explanation) -> String {
             full_text(explanation).to_html(),
             next,
             luck(explanation),
-            saves(explanation),
             // A `<` in a name could otherwise end the part.
             serde_json::to_string(&Reasons::of(explanation)).unwrap_or_default().replace('<', "\\u003c"),
         ];
         for cause in explanation.why.iter().skip(1).filter(|sentence| sentence.kind == SentenceKind::Cause) {
-            parts.extend(cause.about.iter().flat_map(|name| [name.clone().to_html(), line(&cause.text)]));
+            parts.extend(
+                cause
+                    .about
+                    .iter()
+                    .flat_map(|name| [name.clone().to_html(), cause_line(&cause.text, verdict)]),
+            );
         }
         parts.join(super::BREAK)
     })
-}
-
-/// Lists the protections that the diagram labels, one per line, for [`super::saves`].
-fn saves(explanation: &Explanation) -> String {
-    explanation.saves().map(|saved| format!("{} {}\n", saved.seq, saved.words)).collect()
 }
 
 /// The invariants that held although they have a counterexample, with their names for [`super::was_luck`]. In a comparison,
@@ -107,6 +108,18 @@ fn every_stage(why: &[Sentence]) -> Option<String> {
     protections.sort_by_key(|sentence| sentence.entries.first().copied());
     let texts: Vec<&str> = protections.iter().map(|sentence| sentence.text.as_str()).collect();
     (texts.len() >= STAGES).then(|| line(&texts.join(" ")))
+}
+
+/// Renders a cause as a headline. The finding that it begins with is marked, for a page that already shows it.
+fn cause_line(text: &str, verdict: Option<&Verdict>) -> String {
+    let restated = |text: &str| view! { <span class="restated">{with_buttons(text)}</span> }.to_html();
+    match verdict.and_then(|verdict| SplitCause::of(text, verdict)) {
+        None => line(text),
+        Some(SplitCause { steps: "", .. }) => restated(text),
+        Some(SplitCause { anomaly, finding, steps }) => {
+            [line(&format!("{anomaly}:")), restated(&format!(" {finding}")), line(steps)].concat()
+        }
+    }
 }
 
 /// Renders a text as a headline.
@@ -302,7 +315,7 @@ mod tests {
             sentence(SentenceKind::Protection, "It held.", Vec::new()),
             sentence(SentenceKind::Trouble, "One gave up.", gave_up),
         ];
-        let html = html(&Explanation { guarantee: Vec::new(), why, next: Vec::new() });
+        let html = html(&Explanation { guarantee: Vec::new(), why, next: Vec::new() }, None);
         assert!(
             html.split(super::super::BREAK).next().is_some_and(|line| line.contains("But 83 operations")),
             "{html}"
@@ -322,7 +335,7 @@ mod tests {
             outcome: GuaranteeOutcome::HeldThisTime,
             text: "Known to break.".into(),
         };
-        let html = html(&Explanation { guarantee: vec![lucky], why, next: Vec::new() });
+        let html = html(&Explanation { guarantee: vec![lucky], why, next: Vec::new() }, None);
         let line = html.split(super::super::BREAK).next();
         assert!(line.is_some_and(|line| line.contains("can still break \u{201c}No phantom event")), "{html}");
     }
@@ -340,7 +353,7 @@ mod tests {
             about: Vec::new(),
             counts: Vec::new(),
         };
-        let html = html(&Explanation { guarantee: Vec::new(), why: vec![sentence], next: Vec::new() });
+        let html = html(&Explanation { guarantee: Vec::new(), why: vec![sentence], next: Vec::new() }, None);
         assert!(html.contains(&format!("{SEQ}=\"11\"")) && html.contains("&lt;b&gt;buyer-1"), "{html}");
     }
 }

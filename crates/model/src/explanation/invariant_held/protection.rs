@@ -34,7 +34,7 @@ pub(super) fn sentence(
     Some(Sentence { saved, ..counted(kind, of, occurrences, &text, about) })
 }
 
-/// The diagram's label for a protection that acts at one entry.
+/// The label for a protection that acts at one entry.
 pub(super) fn label(of: Counted) -> Option<&'static str> {
     Some(match of {
         Counted::Conflicts => "conflict detected",
