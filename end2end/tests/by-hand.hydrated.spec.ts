@@ -188,6 +188,7 @@ test('a finished run is taken over from a moment, and its moves are played under
   const run = await lab.breaks();
   const journal = await lab.api.journal(run.id);
   const write = journal.find(({ event }) => event.type === 'wrote')!;
+  await lab.at('section-strategy').click();
   await lab.at('other-strategy').selectOption('atomic-update');
   await lab.another(() => lab.at('same-moves').click());
   await lab.rules('no-lost-update', 'holds');
