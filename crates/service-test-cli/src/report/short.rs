@@ -11,6 +11,8 @@ use super::{answer, coverage, doubts, effort, lanes, leading_doubt, remarks, wit
 pub(super) const LINES_MAX: usize = 60;
 /// Of those, the headline at the top and the command at the end.
 const OUTER_LINES: usize = 2;
+/// The lines of the answer and the remarks together. The answer usually has five, and at most seven.
+const ANSWER_AND_REMARKS_MAX: usize = 10;
 const REMARKS_MAX: usize = 5;
 const REMARK_CHARACTERS_MAX: usize = 600;
 /// The last lines of a failed process's output.
@@ -46,10 +48,11 @@ fn limits(tested: &Tested) -> Vec<String> {
         doubts(tested).into_iter().skip(shown_above).map(|doubt| format!("Read it with care: {doubt}")),
     );
     all.extend(tested.report.notes.iter().cloned());
+    let shown = ANSWER_AND_REMARKS_MAX.saturating_sub(answer(tested).len()).min(REMARKS_MAX);
     let mut lines: Vec<String> =
-        all.iter().take(REMARKS_MAX).map(|text| clip_to(&one_line(text), REMARK_CHARACTERS_MAX)).collect();
-    if all.len() > REMARKS_MAX {
-        lines.push(format!("… {}", counted(all.len() - REMARKS_MAX, "more note")));
+        all.iter().take(shown).map(|text| clip_to(&one_line(text), REMARK_CHARACTERS_MAX)).collect();
+    if all.len() > shown {
+        lines.push(format!("… {}", counted(all.len() - shown, "more note")));
     }
     lines
 }
