@@ -15,6 +15,7 @@ test('two cards swapped with the keyboard turn the view back, and the link gives
   const run = await goesBack(lab);
   const journal = await lab.api.journal(run.id);
   expect(journal.filter(({ event }) => event.type === 'tray')).toHaveLength(1);
+  await lab.at('section-strategy').click();
   await lab.at('other-strategy').selectOption('version-ignore-stale');
   await lab.another(() => lab.at('same-moves').click());
   await lab.rules('view-never-goes-back', 'holds');
