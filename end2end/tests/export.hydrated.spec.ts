@@ -43,7 +43,7 @@ test("every lab's example has one picture for its image and its export, and Mark
         const started = await request.post('/api/v1/runs', { data: { ...classic, strategy, pace: 'instant' } });
         await lab.open(`/runs/${(await started.json()).id}`);
         const run = await lab.ends();
-        await expect(lab.at('explanation').locator('.happened')).toBeAttached();
+        await expect(lab.at('story').locator('.happened')).toBeAttached();
         const markdown = await sharedMarkdown(lab.page);
         expect(markdown).toMatch(strategy === cure ? /^## Every invariant holds\n/ : /^## Broken: [^]*Cause[^]*Fix/);
         await parseDiagrams(markdown);
