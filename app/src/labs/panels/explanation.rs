@@ -10,7 +10,7 @@ use web_sys::wasm_bindgen::JsCast;
 use web_sys::{Element, MouseEvent};
 
 use crate::labs::state::explanation::{BREAK, SEQ, part};
-use crate::labs::state::replay::Replay;
+use crate::labs::state::replay::{PICTURE_PANEL, Replay};
 use crate::platform::browser;
 use crate::platform::reactive::{Press, flag, text};
 use crate::testids;
@@ -108,7 +108,7 @@ fn select_cited_entry(replay: Replay) -> Press {
         if let Some(seq) = seq {
             replay.select(seq);
             // The tab with the explanation is below the picture.
-            if browser::is_above(super::picture::PANEL) {
+            if browser::is_above(PICTURE_PANEL) {
                 browser::scroll_to_outcome();
             }
         }

@@ -18,7 +18,7 @@ use super::sections::Sections;
 use super::verdict::QUEUED;
 use crate::labs::state::CatalogHandle;
 use crate::labs::state::manual::ManualMode;
-use crate::labs::state::replay::Replay;
+use crate::labs::state::replay::{PICTURE_PANEL, Replay};
 use crate::labs::story;
 use crate::pictures::run_timeline::JournalTimeline;
 use crate::pictures::share;
@@ -27,9 +27,6 @@ use crate::platform::reactive::{Each, effect, flag, piece_when, press, soon, tex
 use crate::routes::following;
 use crate::testids;
 use crate::ui::labels::{END_PRESENTATION, PRESENT};
-
-/// The id of the panel.
-pub(super) const PANEL: &str = "stage";
 
 /// The panel of the picture.
 #[component]
@@ -80,7 +77,7 @@ pub fn PicturePanel(
         .into_any()
     };
     view! {
-        <section class="picture-panel panel" class:is-empty=flag(is_empty) id=PANEL aria-labelledby="stage-title">
+        <section class="picture-panel panel" class:is-empty=flag(is_empty) id=PICTURE_PANEL aria-labelledby="stage-title">
             // The controls are above the timeline, which grows during a run: buttons must not move.
             <div class="picture-head">
                 <h2 id="stage-title">{text(move || title(replay, catalog))}</h2>
@@ -128,7 +125,8 @@ fn timeline(replay: Replay, catalog: CatalogHandle) -> AnyView {
 
 /// On a phone the timeline is higher than the screen, so the page follows the evidence.
 fn scroll_to_latest(evidence: &[u64]) {
-    let chip_of = |seq| document().query_selector(&format!("#{PANEL} .run-timeline [value='{seq}']")).ok()?;
+    let chip_of =
+        |seq| document().query_selector(&format!("#{PICTURE_PANEL} .run-timeline [value='{seq}']")).ok()?;
     // The final read of the tables is evidence too, and has no chip.
     let Some(step) = evidence.iter().rev().find_map(chip_of) else { return };
     let options = web_sys::ScrollIntoViewOptions::new();

@@ -25,6 +25,8 @@ pub use rerun::Restart;
 
 /// The id of the caption of the selected entry.
 pub const PICKED: &str = "picked";
+/// The id of the panel that has that caption and the timeline.
+pub const PICTURE_PANEL: &str = "stage";
 /// The minimum time between two frames of playback, in milliseconds.
 const FRAME_MS: u64 = 33;
 /// A run with more entries passes too fast for each to be read.
@@ -321,7 +323,7 @@ impl Replay {
 
     /// Selects an entry, and shows the run at least up to it.
     pub fn select(&self, seq: u64) {
-        browser::hold_still(PICKED);
+        browser::hold_still(PICTURE_PANEL);
         self.want(seq);
         self.cancel_timers();
         self.playing.set(false);
