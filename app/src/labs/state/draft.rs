@@ -11,7 +11,7 @@ use model::spec::{Engines, FieldError, FieldErrors, InjectedFault, Pace, SEED_DE
 
 use crate::learn::path::PATH_KEY;
 pub use crate::platform::browser::PRESENTED;
-use crate::routes::address::PRESENT_KEY;
+use crate::routes::address::{DETAIL_KEY, PICKED_KEY, PICTURE_KEY, PRESENT_KEY, SECTION_KEY, SHOWN_KEY};
 
 /// Keys in the query that belong to the page, not to the spec.
 pub const PAGE_KEYS: [&str; 12] = [
@@ -33,24 +33,12 @@ pub const PAGE_KEYS: [&str; 12] = [
 pub const RUN_KEY: &str = "run";
 /// Sent by a form that is submitted before hydration; the run then starts as soon as the page is hydrated.
 pub const START_KEY: &str = "start";
-/// The key of the number of entries that are shown.
-pub(crate) const SHOWN_KEY: &str = "shown";
-/// The key of the selected entry.
-pub(crate) const PICKED_KEY: &str = "picked";
-/// The key of the kind of diagram.
-pub const PICTURE_KEY: &str = "picture";
 /// Names a challenge in a lab's address. The server redirects to that challenge's page.
 pub const CHALLENGE_KEY: &str = "challenge";
 /// The key of the symptom that led to a workbench. Like the page keys, it is not part of the spec.
 pub(crate) const SYMPTOM_KEY: &str = "symptom";
 /// Names the subject whose strip a page shows. It is not part of a spec either.
 pub(crate) const SUBJECT_KEY: &str = "subject";
-/// Names the section of a lab that is open at first.
-pub(crate) const SECTION_KEY: &str = "section";
-/// With the value [`ALL_DETAIL`], a lab opens every group of settings and every section.
-pub(crate) const DETAIL_KEY: &str = "detail";
-/// The only value of [`DETAIL_KEY`] that has an effect.
-pub(crate) const ALL_DETAIL: &str = "all";
 
 /// The most rounds in which invalid values are removed from a query before all of it is discarded. Removing one value
 /// can make another invalid.
