@@ -20,7 +20,7 @@ const LETTERS: f64 = 15.0;
 /// The chips of a stretched run grow by at most this factor.
 const CHIP_STRETCH_MAX: f64 = 1.2;
 const NAME_WIDTH_MAX: f64 = 170.0;
-const NAME_LINES_MAX: usize = 3;
+const NAME_LINES_MAX: usize = 4;
 const NAME: Font = Font::bold(16.0, TEXT);
 const COLUMN_NAME: Font = Font::regular(14.0, QUIET);
 /// The room between the names and the lanes.
