@@ -224,7 +224,7 @@ test('a chip selects its step, and the keys of the page go on working', async ({
 test('in a presentation the timeline is enlarged, and a press selects the step under the pointer', async ({ lab }) => {
   await lab.page.setViewportSize({ width: 1920, height: 1080 });
   await lab.breaks();
-  const height = async () => (await lab.chips.first().boundingBox())!.height;
+  const height = async (): Promise<number> => (await lab.chips.first().boundingBox())!.height;
   const before = await height();
   await lab.at('present').click();
   await expect.poll(height).toBeGreaterThan(1.2 * before);

@@ -174,7 +174,7 @@ test('on a low phone no bar covers the proof of the classic failure', async ({ l
   await lab.at('show-first').tap();
   await expect(lab.at('proof-on')).toBeInViewport();
   const latest = lab.chips.and(lab.page.locator('[data-highlighted]')).last();
-  const isFree = () =>
+  const isFree = (): Promise<boolean> =>
     latest.evaluate((chip) => {
       const { x, y, width, height } = chip.getBoundingClientRect();
       return chip.contains(document.elementFromPoint(x + width / 2, y + height / 2));
