@@ -35,6 +35,23 @@ test("each scenario's example is drawn once, and fits the first screen", async (
   }
 });
 
+test('Escape closes Share after a click, and a run without a broker has no note about consumers', async ({ lab, page }) => {
+  const run = await lab.api.finished(CLASSIC);
+  await lab.open(`/runs/${run.id}?section=steps`);
+  await expect(page.locator('.run-notes')).toHaveText('Scheduled run: one actor runs at a time, and time is virtual.');
+  await lab.at('share').click();
+  await expect(lab.at('share-image')).toBeVisible();
+  await page.keyboard.press('Escape');
+  await expect(lab.at('share-image')).toBeHidden();
+});
+
+test('Break it ends on the verdict, also in a lab that opens on the table of isolation levels', async ({ lab, page }) => {
+  await lab.open('/labs');
+  await page.getByRole('link', { name: /Break it/ }).and(page.locator('[href*="scenario=anomalies"]')).click();
+  await expect(lab.at('outcome-title')).toHaveText(/^Broken: /);
+  for (const part of ['outcome-title', 'run-timeline', 'share']) await expect(lab.at(part), part).toBeInViewport({ ratio: 1 });
+});
+
 test('one tab is open at a time, and the address opens another or all', async ({ lab, page }) => {
   const run = await lab.api.finished(CLASSIC);
   const contents = {

@@ -100,6 +100,7 @@ fn RunBody(shown: EmbeddedRun, catalog: CatalogHandle) -> impl IntoView {
             class:presenting=flag(move || presenting.get())
             class:is-choosing=flag(move || manual.chooses())
             data-run-state=text(move || run_state(replay))
+            data-section=text(move || sections.names())
             data-hand=attribute(move || manual.turn())
         >
             <RunKeys manual presenting on_run=None />

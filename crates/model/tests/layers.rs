@@ -36,7 +36,7 @@ const DASHBOARD: [&str; 11] = [
     "scene",
     "sale",
     "compare dialogs",
-    "banners",
+    "banners story",
     "session",
     "state",
     "scene_link",

@@ -16,7 +16,7 @@ const SHARED_QUEUE: &str = "The consumers share partition 0 as one queue: the ne
 const ONE_DATABASE: &str = "The tables of both services are in one database, but no transaction spans them.";
 const ONE_LOCK: &str = "They share SQLite's write lock.";
 
-/// The first entries of a run tell which tables it uses.
+/// The first entries of a run tell which tables it uses, and whether it has a broker.
 const SEARCHED_ENTRIES_MAX: usize = 1_000;
 
 /// The notes, as one paragraph.
@@ -35,12 +35,16 @@ pub fn Notes(replay: Replay, catalog: CatalogHandle) -> impl IntoView {
 /// The notes that apply to the run's setup (tracked).
 fn remarks(replay: Replay, catalog: CatalogHandle) -> Vec<&'static str> {
     let mut remarks = Vec::new();
-    if replay.shares_queue(catalog) {
+    replay.count.track();
+    let has_entry = |is_meant: fn(&Entry) -> bool| {
+        replay.with_entries(|entries| entries.iter().take(SEARCHED_ENTRIES_MAX).any(is_meant))
+    };
+    let publishes = |entry: &Entry| matches!(entry.event, Event::Published { .. });
+    if replay.shares_queue(catalog) && has_entry(publishes) {
         remarks.push(SHARED_QUEUE);
     }
-    replay.count.track();
     let ships = |entry: &Entry| matches!(&entry.event, Event::Stored { row, .. } if row.table == SHIPMENTS);
-    if replay.with_entries(|entries| entries.iter().take(SEARCHED_ENTRIES_MAX).any(ships)) {
+    if has_entry(ships) {
         remarks.push(ONE_DATABASE);
         if replay.run.with(|run| run.as_ref().is_some_and(|run| run.spec.engine.store == "sqlite")) {
             remarks.push(ONE_LOCK);

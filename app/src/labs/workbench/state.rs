@@ -216,11 +216,14 @@ impl Workbench {
                     }
                     workbench.said.set(workbench.guess.get_untracked());
                     workbench.guess.set(None);
+                    // The scroll waits for the next frame, because the page's parts change places when a run starts.
                     match spec.pace {
                         // A manual run scrolls to its own panel.
                         _ if is_manual => {}
-                        Pace::Instant if !spec.is_scheduled() => browser::jump_to_outcome(),
-                        _ => browser::scroll_to_outcome(),
+                        Pace::Instant if !spec.is_scheduled() => {
+                            request_animation_frame(browser::jump_to_outcome);
+                        }
+                        _ => request_animation_frame(browser::scroll_to_outcome),
                     }
                 }
                 Err(problem) => {

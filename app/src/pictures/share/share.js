@@ -169,8 +169,10 @@
 
     // The keys of an open menu are its own: on a scene, the arrows and Escape also drive the page.
     const press = (event) => {
-        const parts = partsOf(event.target);
-        if (!parts || !isOpen(parts.menu) || event.altKey || event.ctrlKey || event.metaKey) return;
+        // The focus may be outside the menu: a lab takes it from a button that was clicked.
+        const button = document.querySelector('.share > [aria-expanded="true"]');
+        const parts = button && partsOf(button);
+        if (!parts || event.altKey || event.ctrlKey || event.metaKey) return;
         event.stopPropagation();
         const at = parts.items.indexOf(event.target);
         const next = { ArrowDown: at + 1, ArrowUp: at - 1, Home: 0, End: -1 }[event.key];

@@ -21,6 +21,8 @@ pub(crate) fn table(table: &str) -> &str {
 pub(crate) fn counter(run: &Run<'_>, row: &RowRef) -> String {
     match run.row_name(row) {
         Some(name) if row.table == ACCOUNTS => format!("account {name}"),
+        // The chips use the letter, and the explanation uses the key.
+        Some(name) if name != row.key.as_str() => format!("row {} ({name})", row.key),
         Some(name) => format!("row {name}"),
         None if row.table == model::spec::names::TEST => "committed".to_owned(),
         None => row.table.to_string(),
