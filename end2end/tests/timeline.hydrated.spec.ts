@@ -79,7 +79,7 @@ test('a chip selects its entry, and the evidence is highlighted', async ({ lab, 
   const highlighted = chips(page).and(page.locator('[data-highlighted]')).locator('input');
   // The final read is evidence too, but no step of an actor.
   const cited = journal.filter(({ seq, actor }) => actor && evidence!.some((item) => item.seq === seq));
-  const seqs = () => highlighted.evaluateAll((inputs) => inputs.map((input) => Number(input.getAttribute('value'))));
+  const seqs = (): Promise<number[]> => highlighted.evaluateAll((inputs) => inputs.map((input) => Number(input.getAttribute('value'))));
   await expect.poll(seqs).toEqual(cited.map(({ seq }) => seq));
 });
 
