@@ -13,6 +13,10 @@ for (const path of QUIET) {
         const main = page.querySelector('main')!.cloneNode(true) as HTMLElement;
         // A picture is drawn anew, and where there are scripts nobody is told what works without.
         main.querySelectorAll('svg, canvas, noscript, .shop-stage, .cost-bars').forEach((element) => element.remove());
+        // The home page's shop runs, so the count beside its switch rises.
+        for (const count of main.querySelectorAll('.home-try *')) {
+          if (count.childElementCount === 0) count.textContent = count.textContent!.replace(/^\d+ duplicates? dropped$/, 'duplicates dropped');
+        }
         return [...main.querySelectorAll('h1, h2, h3, p, dt, dd, summary, a, label')].map((element) =>
           element.textContent!.replace(/\s+/g, ' ').trim(),
         );
