@@ -121,9 +121,13 @@ test('the metrics of a live run say that its load was reduced', async ({ lab }) 
   await lab.open('/labs/outbox?strategy=outbox-polling&orders=6&schedule=live&pace=brisk');
   await lab.api.move(await lab.starts(), { kind: 'load', actors: 'relay', percent: 70 });
   await lab.ends();
-  await expect(lab.at('entries').locator('[data-event="load-set"]')).toContainText('relay is set to 70 %');
   await expect(lab.at('price-slowed')).toBeVisible();
   await expect(lab.at('verdict')).toContainText(WORDING.allHold);
+  // The list renders only the entries in view, and follows the scrubber.
+  const journal = await lab.api.journal(await lab.runId());
+  const position = journal.findIndex((entry) => JSON.stringify(entry).includes('"load-set"')) + 1;
+  await lab.at('scrubber').fill(String(position));
+  await expect(lab.at('entries').locator('[data-event="load-set"]')).toContainText('relay is set to 70 %');
 });
 
 test('a standstill in a live run is shown while it lasts', async ({ lab }) => {
