@@ -20,7 +20,7 @@ pub fn begin(status: LiveStatus, verdict: Verdict, invariant: Option<AnomalyKind
     Story { verdict, headline, engines, ..Story::default() }
 }
 
-/// Those of a table's rows that the audit has marked; none if it has marked none.
+/// The rows of a table that the audit has marked; none if it has marked none.
 pub fn wrong_rows(
     table: &str,
     columns: &[String],

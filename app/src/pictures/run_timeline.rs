@@ -44,7 +44,7 @@ pub(crate) struct RunPicture {
     pub levels: Vec<Level>,
     bands: Vec<Band>,
     question: Option<Question>,
-    /// What the picture of a large run leaves out.
+    /// A sentence about the steps that the picture of a large run leaves out.
     omission: Option<String>,
 }
 

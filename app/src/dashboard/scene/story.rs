@@ -33,7 +33,7 @@ pub fn share(playback: Playback, manual: Manual, what_if: WhatIf) -> AnyView {
     })
 }
 
-/// The page's address without its shop, which will have stopped when somebody follows the link.
+/// The page's address without its shop's id. The shop will have stopped by the time that a reader opens the link.
 fn link() -> String {
     let address = browser::address();
     let Some((path, query)) = address.split_once('?') else { return address };

@@ -17,7 +17,7 @@ use crate::pictures::timeline::{Moment, Playback, Timeline};
 const FIRST_ORDERS: usize = 2;
 const LAST_ORDERS: usize = 3;
 
-/// What a timeline is about, which decides its lanes.
+/// The subject of a timeline, which decides its lanes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Topic {
     /// Buyers compete for the stock, each in a lane.
@@ -36,7 +36,7 @@ struct Drawn<'a> {
     all: &'a [OrderStep<'a>],
     /// The orders, the first to take a step first.
     orders: Vec<u64>,
-    /// What the audit has found. A step is a cause only of damage that is in the tables.
+    /// The audit's findings. A step is a cause only of damage that is in the tables.
     anomalies: Anomalies,
 }
 

@@ -14,7 +14,7 @@ pub const UNTESTED: &str = "Nothing broke, but this run tested little.";
 pub struct Reasons {
     /// Why the invariants broke. If none did: the faults, and what made them harmless.
     pub(super) causes: Vec<String>,
-    /// What went wrong without breaking an invariant, and what the run did not test or decide.
+    /// Remarks on failures that break no invariant, and on anything that the run did not test or decide.
     pub(super) caveats: Vec<String>,
     pub(super) fix: Option<String>,
     /// Why a run that held does not show that its strategy is safe.

@@ -27,7 +27,7 @@ pub fn headline(verdict: &Verdict, catalog: &Catalog) -> String {
     }
 }
 
-/// What was found for the headline's invariants, and the failures that break none. It may be empty.
+/// The values found for the headline's invariants, and the failures that break none. It may be empty.
 pub fn values(verdict: &Verdict, spec: &Spec) -> String {
     if verdict.holds() && spec.scenario == ISOLATION_ANOMALIES {
         let failures = unjudged(verdict, spec).map(|failures| format!("; {failures}")).unwrap_or_default();

@@ -98,7 +98,7 @@ fn grants<'a>(run: &Run<'a>, chips: &[Chip<'a>]) -> Vec<(usize, &'a Entry)> {
 
 /// How the journal shows that a lease is over.
 enum End<'a> {
-    /// Its holder released it, or an earlier holder did.
+    /// The lease's holder released it, or an earlier holder did.
     Released(&'a Entry),
     /// Another grant, or the holder's own release, found that it had expired.
     Lost(&'a Entry),

@@ -20,7 +20,7 @@ const CONTEXT_MAX: usize = 2;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Excerpt {
     pub kind: ExcerptKind,
-    /// Their sequence numbers, in order.
+    /// The entries' sequence numbers, in order.
     pub seqs: Vec<u64>,
 }
 

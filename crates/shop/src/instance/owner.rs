@@ -1,4 +1,4 @@
-//! Names what a running shop needs from whoever has started it: a server, or a recording.
+//! Defines the interface between a running shop and its owner, which is a server or a recording.
 
 use model::shop::ScenePlay;
 

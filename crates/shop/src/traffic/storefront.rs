@@ -50,7 +50,7 @@ pub(crate) struct PlannedOrder {
 pub(crate) enum Sender {
     /// A caller, a trigger or a scene.
     Caller,
-    /// A background customer. `resent_after_ms` is their timeout, if they have sent the request before in vain.
+    /// A background customer. `resent_after_ms` is their timeout, if an earlier send of this request timed out.
     Customer { resent_after_ms: Option<u32> },
 }
 

@@ -26,7 +26,7 @@ const LINGER_BEFORE_HELD_MS: u64 = 2_500;
 /// The steps of an ongoing trigger follow a snapshot within this time.
 const CATCH_UP_MS: u64 = 1_000;
 
-/// What the stage shows, and what it must remember from one state to the next.
+/// The stage's current state, and the data that it keeps from one state to the next.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Stage {
     showing: Showing,
@@ -37,7 +37,7 @@ pub struct Stage {
     seen: Seen,
 }
 
-/// What the stage has already reacted to. The feed repeats itself, and only news may take the stage.
+/// The updates that the stage has already reacted to. The feed repeats itself, and only news may take the stage.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 struct Seen {
     /// The number of the newest trigger.

@@ -80,7 +80,7 @@ pub struct Broker {
     pub partitions: u8,
 }
 
-/// What the player must do, so that its picture agrees with the machine's new state.
+/// A command for the player, so that its picture agrees with the machine's new state.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Direction<'a> {
     /// Stop playing, because the flow or a race has the stage.

@@ -119,7 +119,7 @@ impl Extras {
         }
     }
 
-    /// Takes the deliveries that were set aside, and have been overtaken or have waited in vain.
+    /// Takes the deliveries that were set aside, once they are overtaken or their time limit has passed.
     pub(super) fn take_overtaken(&mut self, progress: &Progress) -> Vec<Delivery> {
         let overtaken = self.set_aside.extract_if(.., |pending| pending.has_waited_enough(progress));
         overtaken.map(|pending| pending.delivery).collect()

@@ -77,7 +77,7 @@ fn after<'a>(stage: &Stage, input: Input<'a>, facts: Facts<'a>) -> Stage {
     stage.clone().next(input, &facts).0
 }
 
-/// What the stage shows after an input, and what its player is told.
+/// The stage's state after an input, and the directions for its player.
 fn outcome<'a>(stage: &Stage, input: Input<'a>, facts: Facts<'a>) -> (Showing, Vec<Direction<'a>>) {
     let (stage, directions) = stage.clone().next(input, &facts);
     (stage.showing, directions)
